@@ -216,10 +216,12 @@ class DeclaredMembersTest(testbed.TestCase):
     def test_a_server_is_not_ready_before_it_votes(self):
         self.scale(1)
         self.declare(1, 2, on=[2])
-        self.at[2].start()
-        status, text = get(self.at[2], "/readyz")
-        self.assertEqual(status, 503)
-        self.assertIn("not a member yet (declared 2, voters 1: waiting for server 1 to read the same server lines)", text)
+        self.at[2].launch()
+        self.at[2].await_log("server 2 gets no data, because server 1 does not know it as a member")
+        self.assertEqual(get(self.at[2], "/readyz")[0], 503)
+        self.declare(1, 2, on=[1])
+        await_that(lambda: get(self.at[2], "/readyz")[0] == 200, "the new server is ready")
+        self.assertIn("voters=2", self.at[2].log())
 
     def test_an_unusable_file_changes_nothing_until_it_is_corrected(self):
         self.scale(1)

@@ -188,6 +188,15 @@ class Protections(WithKeys):
             self.owner.must("setACL", path=path, acl=[(31, "auth", "")])
         self.assert_nodes_are_hidden([self.stranger, self.user], insider=self.owner_of_root)
 
+    def test_the_names_below_a_protected_znode_stay_hidden_after_its_deletion(self):
+        self.owner.must("create", path="/gone", acl=[(31, "auth", "")])
+        self.owner.must("create", path="/gone/former-name")
+        self.owner.must("addWatch", path="/gone/former-name", mode=0)
+        for path in ("/gone/former-name", "/gone"):
+            self.owner.must("delete", path=path)
+        self.assertIn("/commands/watches", self.revealing([b"former-name"], self.operator))
+        self.assertEqual(self.revealing([b"former-name"], self.stranger), set())
+
 
 if __name__ == "__main__":
     testbed.main()

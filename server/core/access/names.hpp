@@ -9,13 +9,9 @@ namespace conclave::access {
 /// The answer that the caller would get to a listing of a znode.
 enum class listing { allowed, refused, no_node };
 
-/// The ACL of a deleted znode is unknown, so the names that were below it stay hidden. A watch may
-/// wait for a path that has never existed.
-enum class tense { present, past };
-
 /// Returns the part of `path` that the caller could have found by listing each parent, at least
 /// "/".
 [[nodiscard]] bytes_view
-visible_part(bytes_view path, tense of, function_ref<listing(bytes_view parent)> list);
+visible_part(bytes_view path, function_ref<listing(bytes_view parent)> list);
 
 } // namespace conclave::access

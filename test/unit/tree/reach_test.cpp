@@ -43,11 +43,10 @@ TEST_CASE("access: a path ends at the first parent that cannot be listed", "[acc
                : parent == "/a/gone" ? listing::no_node
                                      : listing::allowed;
     };
-    CHECK(visible_part("/a/open/x", tense::past, list) == "/a/open/x");
-    CHECK(visible_part("/a/closed/x/y", tense::present, list) == "/a/closed");
-    CHECK(visible_part("/a/gone/x", tense::present, list) == "/a/gone/x");
-    CHECK(visible_part("/a/gone/x", tense::past, list) == "/a/gone");
-    CHECK(visible_part("", tense::past, list).empty());
+    CHECK(visible_part("/a/open/x", list) == "/a/open/x");
+    CHECK(visible_part("/a/closed/x/y", list) == "/a/closed");
+    CHECK(visible_part("/a/gone/x", list) == "/a/gone/x");
+    CHECK(visible_part("", list).empty());
 }
 
 TEST_CASE("access: a route without a rule refuses even the operator", "[access]") {

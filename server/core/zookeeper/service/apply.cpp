@@ -186,6 +186,9 @@ void service::on_event(event_type type, bytes_view path, bytes_view acl) {
         delays_.follow_quota(limited);
     }
     have_revocations_changed_ |= path == access::revocations_path;
+    if (type == event_type::deleted && !has_deleted_unreadable_node_) {
+        has_deleted_unreadable_node_ = !tree::is_allowed(acl, permission::read, {}, acl_settings());
+    }
     if (server_.is_audited && type == event_type::deleted) {
         statistics_.audit_ephemeral(path);
     }

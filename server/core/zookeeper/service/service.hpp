@@ -147,6 +147,9 @@ public:
         return settings_.preparation.access;
     }
 
+    /// Since this start, a znode that an anonymous client could not read has been deleted.
+    [[nodiscard]] bool has_deleted_unreadable_node() const { return has_deleted_unreadable_node_; }
+
     [[nodiscard]] const session::session_table& sessions() const { return keeper_.sessions(); }
 
     [[nodiscard]] const session::watch_table& watches() const { return events_.watches(); }
@@ -233,6 +236,7 @@ private:
     rate_limited_log complaints_;
     sequence_watermark sequences_;
     bool have_revocations_changed_ = true;
+    bool has_deleted_unreadable_node_ = false;
 
     watch_events events_{host_, clients_, state_.nodes(), settings_.preparation.access, counters_};
     request_statistics statistics_;

@@ -114,7 +114,7 @@ ended_sessions(const caller& by, server_view& view, replica::instant now) {
             reported != nullptr && !was_here_at_end && now.monotonic - reported->heard < absence;
         all.push_back({each, is_report_newer ? std::optional{*reported} : std::nullopt});
         for (bytes& path : all.back().ephemerals) {
-            path = names.part_of(path, access::tense::past);
+            path = names.part_of(path);
         }
     }
     std::ranges::reverse(all);
@@ -225,7 +225,7 @@ slow_facts slow_facts_for(const caller& by, server_view& view, replica::instant 
         view.load_now(by, now),
         view.health_now(now)};
     for (zookeeper::slow_request& each : made.requests) {
-        each.path = names.part_of(each.path, access::tense::past);
+        each.path = names.part_of(each.path);
     }
     return made;
 }

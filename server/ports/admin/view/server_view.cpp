@@ -137,8 +137,7 @@ load_facts server_view::load_now(const access::caller& by, replica::instant now)
     for (replica::load_share& each : recent.shares) {
         if (each.is_etcd) {
             each.prefix = names.shows_keys() ? each.prefix : bytes{};
-        } else if (bytes part = names.part_of(each.prefix, access::tense::past);
-                   part != each.prefix) {
+        } else if (bytes part = names.part_of(each.prefix); part != each.prefix) {
             each.prefix = part == "/" ? bytes{} : std::move(part);
         }
         made.clients.push_back(
@@ -174,9 +173,7 @@ talk_facts server_view::talk_now(const access::caller& by) const {
     const zookeeper::observations& seen = replica_.zookeeper().observed();
     visible_names names{replica_, by};
     const auto visible = [&](std::vector<replica::top_talkers::talker> all) {
-        std::erase_if(all, [&](const auto& each) {
-            return !names.shows(each.name, access::tense::past);
-        });
+        std::erase_if(all, [&](const auto& each) { return !names.shows(each.name); });
         return all;
     };
     return {

@@ -10,11 +10,11 @@ visible_names::visible_names(const core::server& server, const access::caller& b
     , shows_nodes_(access::may_see_nodes(server.protections(), by))
     , shows_keys_(access::may_see_keys(server.protections(), by)) {}
 
-bytes visible_names::part_of(bytes_view path, access::tense of) {
+bytes visible_names::part_of(bytes_view path) {
     if (by_.is == access::role::operator_) {
         return bytes{path};
     }
-    return bytes{access::visible_part(path, of, [this](bytes_view parent) {
+    return bytes{access::visible_part(path, [this](bytes_view parent) {
         const auto known = listings_.find(parent);
         return known != listings_.end() ? known->second
                                         : listings_.emplace(parent, list(parent)).first->second;
@@ -26,9 +26,11 @@ access::listing visible_names::list(bytes_view parent) const {
         shows_nodes_
             ? zookeeper::check_reading(service_.nodes(), {by_.who, service_.acl_settings()}, parent)
             : errc::no_auth;
-    return answer == errc::ok        ? access::listing::allowed
-           : answer == errc::no_node ? access::listing::no_node
-                                     : access::listing::refused;
+    // The ACL of a deleted znode is unknown, but statistics may still hold the names below it.
+    if (answer == errc::no_node && !service_.has_deleted_unreadable_node()) {
+        return access::listing::no_node;
+    }
+    return answer == errc::ok ? access::listing::allowed : access::listing::refused;
 }
 
 } // namespace conclave::admin

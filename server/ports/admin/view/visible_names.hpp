@@ -16,11 +16,9 @@ public:
     visible_names(const core::server& server, const access::caller& by);
 
     /// See `access::visible_part`.
-    [[nodiscard]] bytes part_of(bytes_view path, access::tense of = access::tense::present);
+    [[nodiscard]] bytes part_of(bytes_view path);
 
-    [[nodiscard]] bool shows(bytes_view path, access::tense of = access::tense::present) {
-        return part_of(path, of) == path;
-    }
+    [[nodiscard]] bool shows(bytes_view path) { return part_of(path) == path; }
 
     [[nodiscard]] bool shows_keys() const { return shows_keys_; }
 

@@ -230,7 +230,10 @@ void peer_connection::on_handshake_message(bytes_view payload) {
 }
 
 std::optional<peer_refusal> peer_connection::objection_to_identity() const {
-    const std::vector<std::string> hosts = registry_.hosts_of(peer());
+    std::vector<std::string> hosts = registry_.hosts_of(peer());
+    if (hosts.empty() && registry_.may_learn_from(handshake_.peer().value())) {
+        hosts.push_back(remote_.address().to_string());
+    }
     switch (access::admit({!hosts.empty(), !hosts.empty() && stream_->may_be_at(hosts)})) {
     case access::peer_verdict::admitted:
         return std::nullopt;

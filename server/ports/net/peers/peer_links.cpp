@@ -114,6 +114,11 @@ std::vector<std::string> peer_links::hosts_of(server_id peer) const {
     return hosts;
 }
 
+/// The flags of a first member that has lost its disk list none of the members that came later.
+bool peer_links::may_learn_from(const peer_hello& from) const {
+    return roster_.mark != cluster_mark{} && !cluster_ && from.cluster;
+}
+
 /// A named member is added before it gets data, so one that has data and no line was removed.
 peer_refusal peer_links::refusal_of_unlisted(const peer_hello& from) const {
     const bool is_named = roster_.mark != cluster_mark{};

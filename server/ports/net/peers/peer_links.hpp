@@ -71,6 +71,7 @@ public:
     [[nodiscard]] peer_hello introduction_to(server_id addressee) const override;
     [[nodiscard]] std::optional<peer_refusal> objection_to(const peer_hello& from) const override;
     [[nodiscard]] std::vector<std::string> hosts_of(server_id peer) const override;
+    [[nodiscard]] bool may_learn_from(const peer_hello& from) const override;
     [[nodiscard]] peer_refusal refusal_of_unlisted(const peer_hello& from) const override;
     [[nodiscard]] std::uint64_t draw_link_number() override;
 
