@@ -1,5 +1,6 @@
 #include "common/certificates/client_context.hpp"
 
+#include "common/certificates/namesakes.hpp"
 #include "common/certificates/reloader.hpp"
 #include "common/certificates/store.hpp"
 
@@ -76,12 +77,12 @@ int find_issuer(X509** issuer, X509_STORE_CTX* check, X509* certificate);
 
 bool replace_trust(SSL* connection, const trust& first, const trust& renewed) {
     const store_pointer store{X509_STORE_new()};
-    if (store == nullptr) {
+    if (store == nullptr || !try_add_trust(store.get(), renewed)) {
         return false;
     }
     X509_STORE_set_get_issuer(store.get(), &find_issuer);
     X509_STORE* const of_context = SSL_CTX_get_cert_store(SSL_get_SSL_CTX(connection));
-    return try_add_trust(store.get(), renewed) && copy_additions(of_context, first, store.get()) &&
+    return copy_additions(of_context, first, store.get()) &&
            SSL_set1_verify_cert_store(connection, store.get()) == 1 &&
            SSL_set1_chain_cert_store(connection, store.get()) == 1;
 }
@@ -227,7 +228,7 @@ renewable_files* files_of_connection(const SSL* connection) {
 }
 
 int find_issuer(X509** issuer, X509_STORE_CTX* check, X509* certificate) {
-    const int found = X509_STORE_CTX_get1_issuer(issuer, check, certificate);
+    const int found = find_signer(issuer, check, certificate);
     const auto* const connection = static_cast<const SSL*>(
         X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx())
     );

@@ -2,6 +2,7 @@
 
 #include "common/certificates/jks.hpp"
 #include "common/certificates/key_choice.hpp"
+#include "common/certificates/namesakes.hpp"
 #include "common/certificates/pkcs12.hpp"
 #include "common/certificates/store_file.hpp"
 
@@ -350,6 +351,7 @@ void use_identity(SSL_CTX* to, const own_identity& own, const std::string& path)
 }
 
 bool try_add_trust(X509_STORE* to, const trust& whom) {
+    choose_by_signature(to);
     const auto add_certificate = [to](const certificate_pointer& each) {
         return X509_STORE_add_cert(to, each.get()) == 1;
     };

@@ -57,6 +57,17 @@ TEST_CASE("tls client: a renewal keeps what the application has put into the con
     CHECK(client.presents(keys.alice));
 }
 
+TEST_CASE("tls client: two CAs with one name are both trusted", "[tls]") {
+    const public_key_infrastructure keys;
+    const credentials renewed{{{{"CN", keys.directory.file("authority")}}, "", true}};
+    const credentials second{for_subject("second"), &renewed};
+    keys.directory.write("trust.pem", keys.authority.certificate_pem() + renewed.certificate_pem());
+    const renewing_client client{{keys.trust_store, "", ""}};
+    CHECK((client.trusts(keys.server) && client.trusts(second)));
+    keys.directory.write("trust.pem", renewed.certificate_pem() + keys.authority.certificate_pem());
+    CHECK((client.trusts(keys.server) && client.trusts(second)));
+}
+
 TEST_CASE("tls client: a renewal keeps a directory or a store of the application", "[tls]") {
     const public_key_infrastructure keys;
     const public_key_infrastructure next;

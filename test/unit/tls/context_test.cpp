@@ -309,6 +309,26 @@ TEST_CASE("tls context: an authority in the trust store needs no list of its iss
     CHECK(verdict_on(made, keys.server) != X509_V_OK);
 }
 
+TEST_CASE("tls context: the signature tells two CAs with one name apart", "[tls]") {
+    const public_key_infrastructure keys;
+    const credentials earlier{{{{"CN", "company"}}, "", true}};
+    const credentials renewed{{{{"CN", "company"}}, "", true}};
+    const credentials forged{{{{"CN", "company"}}, "", true}};
+    const credentials revoked{for_subject("revoked"), &renewed};
+    tls::settings from = settings_of(keys);
+    from.checks_revocation = GENERATE(false, true);
+    keys.directory.write(
+        "trust.pem",
+        earlier.certificate_pem() + renewed.certificate_pem() + earlier.revocation_pem({}) +
+            renewed.revocation_pem({&revoked})
+    );
+    const tls::context made{from};
+    CHECK(verdict_on(made, credentials{for_subject("first"), &earlier}) == X509_V_OK);
+    CHECK(verdict_on(made, credentials{for_subject("second"), &renewed}) == X509_V_OK);
+    CHECK(verdict_on(made, credentials{for_subject("third"), &forged}) != X509_V_OK);
+    CHECK((verdict_on(made, revoked) == X509_V_ERR_CERT_REVOKED) == from.checks_revocation);
+}
+
 TEST_CASE("tls context: an authority without a list accepts nobody", "[tls]") {
     const public_key_infrastructure keys;
     const credentials between{{{{"CN", "between"}}, "", true}, &keys.authority};

@@ -33,11 +33,13 @@ TEST_CASE("Go's rules: certificates that OpenSSL refuses are accepted", "[tls]")
     std::string trusted = authority.certificate_pem();
     certificate_request request = for_subject("member");
     const char* host = "";
+    bool is_as_in_java = false; // then every listener accepts it
     SECTION("with the subject of the authority") {
         request = for_subject("etcd");
     }
     SECTION("of the second authority of a name") {
         trusted = namesake.certificate_pem() + trusted;
+        is_as_in_java = true;
     }
     SECTION("without the usage for signatures") {
         request.extensions = {{NID_key_usage, "dataEncipherment"}};
@@ -51,7 +53,7 @@ TEST_CASE("Go's rules: certificates that OpenSSL refuses are accepted", "[tls]")
     }
     const credentials own{request, &authority};
     CHECK(try_out(own.pem(), trusted, true, host).empty());
-    CHECK_FALSE(try_out(own.pem(), trusted, false, host).empty());
+    CHECK(try_out(own.pem(), trusted, false, host).empty() == is_as_in_java);
 }
 
 TEST_CASE("Go's rules: a chain may have an intermediate authority", "[tls]") {
