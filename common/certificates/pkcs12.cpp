@@ -53,7 +53,16 @@ private:
 struct pkcs12_content {
     std::vector<key_pointer> keys;
     std::vector<certificate_pointer> certificates;
+    std::vector<certificate_pointer> marked; ///< those that keytool has stored as trusted
 };
+
+bool is_marked_as_trusted(const PKCS12_SAFEBAG* bag) {
+    // OpenSSL 3.0 has no name for Oracle's attribute "trusted key usage".
+    const std::unique_ptr<ASN1_OBJECT, freed_by<ASN1_OBJECT_free>> mark{
+        OBJ_txt2obj("2.16.840.1.113894.746875.1.1", 1)};
+    must(mark != nullptr, "read a PKCS12 store");
+    return X509at_get_attr_by_OBJ(PKCS12_SAFEBAG_get0_attrs(bag), mark.get(), -1) >= 0;
+}
 
 /// Collects the bags of one file. Its arguments must outlive it.
 class pkcs12_reader {
@@ -158,6 +167,9 @@ private:
             }
             OPENSSL_free(alias);
             (void)take_error_text(); // only messages use the alias
+        }
+        if (is_marked_as_trusted(bag)) {
+            found_.marked.push_back(share(certificate.get()));
         }
         found_.certificates.push_back(std::move(certificate));
     }
@@ -274,7 +286,8 @@ std::vector<own_identity> read_pkcs12_keys(
 trust read_pkcs12_trust(
     const store_settings& store, std::string_view content, const std::string& password
 ) {
-    return {pkcs12_reader{store, password, false}.read(content).certificates, {}};
+    pkcs12_content file = pkcs12_reader{store, password, false}.read(content);
+    return {std::move(file.marked.empty() ? file.certificates : file.marked), {}};
 }
 
 } // namespace conclave::tls

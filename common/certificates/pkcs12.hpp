@@ -19,7 +19,9 @@ namespace conclave::tls {
     const store_settings& store, std::string_view content, const std::string& password
 );
 
-/// Returns all certificates of the file.
+/// Returns the certificates that keytool has marked as trusted, as Java does: the chain of a
+/// private key in the same file is not. A file without marks, which only other tools write, gives
+/// all.
 /// @throws std::runtime_error with a sentence for the operator
 [[nodiscard]] trust read_pkcs12_trust(
     const store_settings& store, std::string_view content, const std::string& password

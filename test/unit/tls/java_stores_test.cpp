@@ -52,6 +52,12 @@ TEST_CASE("java stores: a key store and a trust store complete a handshake", "[t
     CHECK(tls::try_handshake(keys, keys, "127.0.0.1").empty());
 }
 
+TEST_CASE("java stores: the chain of a private key is not trusted", "[tls]") {
+    const tls::trust found = tls::load_trust(keytool_store(GENERATE("server.jks", "server.p12")));
+    REQUIRE(found.certificates.size() == 1); // the CA's own entry
+    CHECK(name_in(found.certificates[0]) == "ca");
+}
+
 TEST_CASE("java stores: the content decides the format and not the extension", "[tls]") {
     const scratch_directory files;
     const std::string content =
