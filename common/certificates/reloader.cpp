@@ -48,6 +48,7 @@ void reloader::reload_if_changed(function_ref<void()> load) {
         rejected_.clear();
         log(log_level::info, "TLS keys read again for={}", user_);
     } catch (const std::runtime_error& why) {
+        loaded_.clear(); // a link that is turned back to the old files ends the failure too
         if (std::exchange(rejected_, now) != now) {
             log(log_level::error,
                 "TLS keys not read again for={} reason=\"{}\"; the previous keys stay in use",

@@ -20,9 +20,12 @@ public:
     [[nodiscard]] bool have_files_settled();
 
     /// Calls `load` if the files have changed since it last succeeded. `load` must either replace
-    /// all material, or throw `std::runtime_error` and change nothing. A failure is logged once for
+    /// all material, or throw `std::runtime_error` and keep the keys. A failure is logged once for
     /// each state of the files, but retried, because its cause may be a lack of descriptors.
     void reload_if_changed(function_ref<void()> load);
+
+    /// True from a failed reload until the next successful one.
+    [[nodiscard]] bool has_failed() const { return !rejected_.empty(); }
 
 private:
     /// All zeros for a missing file.

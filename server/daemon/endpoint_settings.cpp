@@ -106,7 +106,8 @@ admin::endpoint_settings make_endpoint_settings(const configuration::loaded& rea
     made.health = {
         warnings_of(read),
         configured.network.connection_count_max,
-        configured.network.connection_count_max_per_address};
+        configured.network.connection_count_max_per_address,
+        &net::renewal_warnings};
     made.snapshot_commands = configured.admin_snapshots;
     made.credentials.digest_enabled =
         configured.core.preparation.access.digest_enabled && !serves_only_etcd;

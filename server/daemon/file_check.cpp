@@ -4,6 +4,7 @@
 #include "server/daemon/tls_settings.hpp"
 #include "server/ports/sasl/mechanism.hpp"
 #include "server/system/tls/context.hpp"
+#include "server/system/tls/own_defects.hpp"
 #include "server/system/tls/trial.hpp"
 
 #include <fmt/format.h>
@@ -89,7 +90,7 @@ void check_audit_file(const configuration::settings& configured) {
 }
 
 /// Only warns: the files of the other servers may give this one another host.
-void check_own_certificate(const tls::context& keys, const configuration::settings& configured) {
+void check_own_certificate(const tls::context& keys, const tls::settings& files, server_id own) {
     if (const std::string failure = tls::try_handshake(keys, keys, ""); !failure.empty()) {
         log(log_level::warning,
             "servers with the same ssl.quorum.trustStore.location will refuse the certificate in "
@@ -97,19 +98,12 @@ void check_own_certificate(const tls::context& keys, const configuration::settin
             "clients, and have its chain to a trusted authority in the file",
             failure);
     }
-    const auto is_covered = [&keys](const peer_address& each) {
-        return each.host == "0.0.0.0" || each.host == "::" ||
-               tls::is_for_host(SSL_CTX_get0_certificate(keys.native()), each.host);
-    };
-    for (const auto& [id, line] : configured.members.servers) {
-        if (id == configured.server && configured.quorum_tls.verifies_host_name &&
-            std::ranges::none_of(line.addresses, is_covered)) {
-            log(log_level::warning,
-                "the certificate in ssl.quorum.keyStore.location is not for {}, the host of "
-                "server.{}, so the other servers will refuse it; check that file and myid",
-                line.addresses.front().host,
-                id.value);
-        }
+    if (!tls::names_own_host(keys, files)) {
+        log(log_level::warning,
+            "the certificate in ssl.quorum.keyStore.location is not for {}, the host of "
+            "server.{}, so the other servers will refuse it; check that file and myid",
+            files.demands.hosts.front(),
+            own.value);
     }
 }
 
@@ -142,7 +136,7 @@ std::vector<std::string> problems_in_files(const configuration::loaded& read) {
         if (servers && configuration::is_ensemble(read.values)) {
             const tls::context keys{*servers};
             tls::log_warnings(keys);
-            check_own_certificate(keys, read.values);
+            check_own_certificate(keys, *servers, read.values.server);
         }
     });
     attempt([&] {

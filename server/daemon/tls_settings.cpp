@@ -87,6 +87,13 @@ std::optional<tls::settings> peer_tls_settings(const configuration::settings& co
     }
     tls::settings made = keys_for_servers(configured);
     made.listener = "peer";
+    made.demands = {true, configured.named.dialing_keys.location.empty()};
+    const auto own = configured.members.servers.find(configured.server);
+    if (own != configured.members.servers.end() && configured.quorum_tls.verifies_host_name) {
+        for (const peer_address& each : own->second.addresses) {
+            made.demands.hosts.push_back(each.host);
+        }
+    }
     return made;
 }
 
@@ -137,6 +144,7 @@ net::peer_stream_factory make_peer_streams(
     if (!configured.named.dialing_keys.location.empty()) {
         files->key_store = configured.named.dialing_keys;
         files->listener = "peer-client";
+        files->demands = {false, true};
         keys.for_dialing = read();
     }
     return net::make_tls_streams(user, std::move(keys), peer_tls_policy(configured));

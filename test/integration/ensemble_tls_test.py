@@ -1,12 +1,18 @@
 #!/usr/bin/python3
 """Three servers that talk to each other by TLS: ensemble_tls_test.py CONCLAVED"""
 
+import contextlib
+import json
+import socket
+import ssl
 import tempfile
+import urllib.request
+from pathlib import Path
 
 from harness import testbed
 from harness.certificates import Authority
 from harness.ensembles import Ensemble, Writer, names
-from harness.testbed import main
+from harness.testbed import LOOPBACK, WAIT_S, await_that, free_port, main
 from quorum_tls import secured
 
 
@@ -75,6 +81,65 @@ class SecuredEnsembleTest(testbed.TestCase):
         follower.kill()
         follower.start()
         self.assertIn("before", names(self.session(follower), "/"))
+
+    def test_a_wrong_renewal_is_reported_and_the_old_certificate_stays(self):
+        ensemble = self.ensemble()
+        port = free_port()
+        watched, restarted, _ = ensemble.nodes
+        watched.settings.update({"admin.enableServer": "true", "admin.serverPort": port})
+        ensemble.start()
+
+        def is_warned():
+            with urllib.request.urlopen(f"http://{LOOPBACK}:{port}/readyz", timeout=WAIT_S) as answer:
+                return "certificate_renewal" in [each["reason"] for each in json.load(answer)["warnings"]]
+
+        restarted.settings["ssl.quorum.keyStore.location"] = self.authority.issue("other") + ".pem"
+        self.assertFalse(is_warned())
+        self.authority.issue("wrong", alternative_names="DNS:elsewhere.example", file="servers")
+        for node in ensemble.nodes:
+            node.await_log("it is not for 127.0.0.1")
+        await_that(is_warned, "/readyz warns")
+        self.restart(restarted)
+        self.authority.issue("right", file="servers")
+        await_that(lambda: not is_warned(), "the warning ends")
+
+    def test_the_list_of_ssl_crl_ends_open_connections_on_every_port(self):
+        trust = Path(self.authority.path("clients.pem"))
+
+        def revoke(stem):
+            listed = Path(self.authority.revoke(stem) + ".pem").read_text()
+            trust.with_suffix(".new").write_text(Path(self.authority.certificate).read_text() + listed)
+            trust.with_suffix(".new").replace(trust)
+
+        def connect(port, stem):
+            keys = ssl.create_default_context(cafile=self.authority.certificate)
+            keys.maximum_version = ssl.TLSVersion.TLSv1_2  # with TLS 1.3, a rejection arrives after the handshake
+            keys.load_cert_chain(stem + ".pem")
+            plain = socket.create_connection((LOOPBACK, port), WAIT_S)
+            return self.enterContext(keys.wrap_socket(plain, server_hostname=LOOPBACK))
+
+        revoke(self.authority.issue("first"))
+        stolen = self.authority.issue("stolen")
+        ensemble = Ensemble(self, {**secured(self.authority, self.own), "ssl.crl": "true", "ssl.trustStore.location": trust})
+        serving, _, victim = ensemble.nodes
+        ports = {key: free_port() for key in ("secureClientPort", "etcd.secureClientPort", "admin.serverPort")}
+        serving.settings.update({**ports, "ssl.keyStore.location": self.own + ".pem", "etcd.clientAuth": "need",
+                                 "admin.enableServer": "true", "admin.forceHttps": "true", "admin.needClientAuth": "true"})
+        victim.settings.update({"ssl.quorum.keyStore.location": stolen + ".pem", "ssl.crl": "false"})
+        ensemble.start()
+        idle = [connect(port, stolen) for port in ports.values()]
+        revoke(stolen)
+        # Each of the four listeners logs its own line, which no timeout would cause.
+        await_that(lambda: serving.log().count("revoked certificates closed") == 4, "all listeners close connections")
+        for each in idle:
+            with contextlib.suppress(ssl.SSLEOFError, ConnectionResetError):
+                while each.recv(4096):
+                    pass
+        for port in (*ports.values(), ensemble.peer_ports[0][0]):
+            self.assertRaisesRegex(ssl.SSLError, "CERTIFICATE_REVOKED", connect, port, stolen)
+            connect(port, self.own)
+        await_that(lambda: not testbed.connects(victim), "the revoked server has no quorum")
+        self.session(serving).must("create", path="/after")
 
     def test_a_running_ensemble_changes_over_to_tls_server_by_server(self):
         ensemble = Ensemble(self).start()

@@ -44,7 +44,7 @@ std::string fingerprint_of(const der& certificate) {
     return fmt::format("{:02x}", fmt::join(hash, ""));
 }
 
-/// Replaces (r, s) with (r, -s). Returns false if it is no ECDSA signature.
+/// Replaces (r, s) with (r, -s). Returns false if it is not an ECDSA signature.
 bool try_negate(ASN1_BIT_STRING* signature, const EVP_PKEY* signer) {
     const unsigned char* at = ASN1_STRING_get0_data(signature);
     const std::unique_ptr<ECDSA_SIG, freed_by<ECDSA_SIG_free>> pair{

@@ -21,8 +21,8 @@ struct peer_chain {
 
 /// Returns the SHA-256 of the DER of each verified certificate, in lower-case hex.
 ///
-/// Anybody can turn an ECDSA signature (r, s) into the equally valid (r, -s), and so give a revoked
-/// certificate a new fingerprint. The result therefore has the fingerprints of both forms.
+/// A client can turn the ECDSA signature (r, s) into the equally valid (r, -s), and so give a
+/// revoked certificate a new fingerprint. The result therefore has the fingerprints of both forms.
 [[nodiscard]] std::vector<std::string> fingerprints_of(const peer_chain& chain);
 
 } // namespace conclave::tls

@@ -24,7 +24,7 @@ struct certificate_conditions {
     std::string revocation_file{}; ///< DER or PEM; no serial number of its chain is listed there
 };
 
-/// What the other servers verify in this server's certificate. Nothing, for a client port.
+/// The checks that other servers apply to this server's certificate; none for a client port.
 struct peer_demands {
     bool as_acceptor = false;
     bool as_dialer = false;

@@ -197,6 +197,52 @@ TEST_CASE("tls stream: a silent or slow stranger is given up in time", "[net][pe
     CHECK(both.loop.await([&] { return both.one.network->counters().slow_handshakes == 2; }));
 }
 
+TEST_CASE("tls keys: a bad renewal keeps the certificate and still takes the trust", "[net][tls]") {
+    const public_key_infrastructure keys;
+    const public_key_infrastructure foreign;
+    const log_capture captured;
+    pair_of_servers both;
+    tls::settings files = settings_of(keys);
+    files.demands = {true, true, {"127.0.0.1"}};
+    const auto read =
+        std::make_shared<net::tls_keys>(both.loop.context, both.loop.context, files, "servers");
+    read->follow_files(5ms);
+    const auto presents = [&read](const credentials& own) {
+        return X509_cmp(SSL_CTX_get0_certificate(read->current().native()), own.certificate()) == 0;
+    };
+    certificate_request request = for_subject("renewed");
+    const credentials* issuer = &keys.authority;
+    SECTION("expired") {
+        request.is_expired = true;
+    }
+    SECTION("for another host") {
+        request.alternative_names = "DNS:other.example";
+    }
+    SECTION("only for servers") {
+        request.extensions = {{NID_ext_key_usage, "serverAuth"}};
+    }
+    SECTION("of an unknown CA") {
+        issuer = &keys.stranger;
+    }
+    const credentials renewed{request, issuer};
+    keys.directory.write("server.pem", renewed.pem());
+    REQUIRE(both.await_line("needs another certificate"));
+    CHECK(net::renewal_warnings().size() == 1);
+    const std::string added = foreign.authority.certificate_pem();
+    keys.directory.write("trust.pem", keys.authority.certificate_pem() + added);
+    CHECK(both.loop.await([&read] {
+        return sk_X509_NAME_num(SSL_CTX_get_client_CA_list(read->current().native())) == 2;
+    }));
+    CHECK(presents(keys.server));
+    // Without its CA, the previous certificate is no better.
+    keys.directory.write("trust.pem", added);
+    CHECK(both.loop.await([&] { return presents(renewed); }));
+    CHECK(net::renewal_warnings().size() == 1);
+    keys.directory.write("server.pem", foreign.server.pem());
+    CHECK(both.loop.await([&] { return presents(foreign.server); }));
+    CHECK(net::renewal_warnings().empty());
+}
+
 TEST_CASE("tls stream: new keys are for new links", "[net][peer][tls]") {
     const public_key_infrastructure keys;
     const log_capture captured;

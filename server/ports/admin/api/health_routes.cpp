@@ -66,6 +66,11 @@ json warnings_of(const health_facts& facts, health_state& state) {
     for (const std::string& each : state.configured.configuration_warnings) {
         warnings.push_back({{"reason", "configuration"}, {"detail", each}});
     }
+    if (state.configured.renewal_warnings) {
+        for (const std::string& each : state.configured.renewal_warnings()) {
+            warnings.push_back({{"reason", "certificate_renewal"}, {"detail", each}});
+        }
+    }
     return warnings;
 }
 

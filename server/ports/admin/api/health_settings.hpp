@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,8 @@ struct health_settings {
     std::vector<std::string> configuration_warnings{};
     std::uint32_t connection_count_max = 0;             ///< of clients; 0: no limit
     std::uint32_t connection_count_max_per_address = 0; ///< 0: no limit
+    /// Returns sentences about renewed TLS files that cannot be used. May be null.
+    std::function<std::vector<std::string>()> renewal_warnings{};
 };
 
 } // namespace conclave::admin

@@ -8,11 +8,14 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace conclave::net {
 
 /// The keys in force for new connections. When their files change, they are read again once the
 /// change has settled; what cannot be used is told in one line, and the keys stay as they are.
+/// A certificate that others would refuse waits for as long as they accept the previous one, while
+/// the trust store and the revocation lists take effect.
 ///
 /// Files are read on the thread of `loader`; `current` is for the thread of `user`. Kept alive by
 /// what it waits for, once started.
@@ -34,7 +37,10 @@ public:
 
 private:
     void wait();
+    void review_files();
     void load();
+    void use(std::shared_ptr<const tls::context> keys);
+    [[nodiscard]] std::string new_defect_of(const tls::context& keys) const;
 
     asio::io_context& user_;
     const tls::settings settings_;
@@ -42,9 +48,18 @@ private:
     std::chrono::milliseconds interval_{};
     tls::reloader reloader_;
     std::shared_ptr<const tls::context> current_;
+
+    // These belong to the thread of `loader`.
+    std::shared_ptr<const tls::context> newest_;
+    /// The installation works with these, for example because other servers know another host.
+    std::vector<std::string> tolerated_defects_;
+    bool has_new_defect_ = false; ///< in `newest_`
 };
 
 /// The certificates that this process has in use, by `tls::settings::listener`. Any thread.
 [[nodiscard]] std::map<std::string, tls::certificate_expiry> certificates_in_use();
+
+/// One sentence for each listener whose renewed files need the operator. Any thread.
+[[nodiscard]] std::vector<std::string> renewal_warnings();
 
 } // namespace conclave::net
