@@ -55,8 +55,9 @@ struct etcd_options {
     std::vector<endpoint> secure_metrics_listeners{};
     bool certificate_is_login = true;
     std::vector<std::string> cors_origins{};
-    bool port_is_optional = false;  ///< it was not asked for: it may be taken
-    bool ports_are_unified = false; ///< `listeners` take TLS as well
+    bool allows_local_pages = false; ///< besides `cors_origins`
+    bool port_is_optional = false;   ///< it was not asked for: it may be taken
+    bool ports_are_unified = false;  ///< `listeners` take TLS as well
     client_auth authentication = client_auth::none;
     bool compacts_by_revision = false; ///< else by time
     int bcrypt_cost = 10;

@@ -61,6 +61,7 @@ etcd::endpoint_settings make_etcd_settings(const configuration::settings& config
     made.sessions.limits = options.http2;
     made.sessions.web.has_gateway = options.has_gateway;
     made.sessions.web.cors_origins = options.cors_origins;
+    made.sessions.web.allows_local_pages = options.allows_local_pages;
     made.sessions.web.certificate_is_login = options.certificate_is_login;
     made.sessions.web.version = configured.core.keys.announced_version;
     made.sessions.web.message_size_max =

@@ -24,7 +24,8 @@ public:
         for (const std::string& each : flags_.warnings()) {
             out_.warn({}, each);
         }
-        values_.etcd.cors_origins = {"*"}; // etcd's default, which --cors replaces
+        // etcd's default, "*", would give the keys to every page that the operator opens.
+        values_.etcd.allows_local_pages = !flags_.has("cors");
         // With etcd, a majority of the members starts a cluster whose state is declared as new.
         values_.core.needs_all_members = false;
         follow_table();

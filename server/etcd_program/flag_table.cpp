@@ -56,7 +56,7 @@ constexpr flag_rule all_flags[] = {
     {"tls-min-version", text, honoured, "minimum TLS version: TLS1.2 or TLS1.3"},
     {"tls-max-version", text, honoured, "maximum TLS version: TLS1.2 or TLS1.3"},
     {"enable-grpc-gateway", toggle, honoured, "serve calls as JSON under /v3/; default: true", {}, "true"},
-    {"cors", list, honoured, "origins of web pages that may call the gateway; default: *", "etcd.cors"},
+    {"cors", list, honoured, "origins of web pages that may call the gateway; default: localhost", "etcd.cors"},
     {"grpc-keepalive-min-time", duration, honoured, "disconnect clients that ping more often than this; default: 5s, which is also the maximum with TLS"},
     {"grpc-keepalive-interval", duration, honoured, "idle time after which the server pings a client; default: never, or 2h if --grpc-keepalive-timeout is set"},
     {"grpc-keepalive-timeout", duration, honoured, "time to wait for the reply to a keepalive ping; default: 20s"},

@@ -82,18 +82,24 @@ class Origins(MemberCase):
                 self.assertEqual(statuses(self.secure, NAMED, *self.certified), SERVED)
                 self.assertEqual(statuses(self.plain, OTHER), SERVED)
 
-    def test_the_program_etcd_allows_all_origins_unless_it_has_a_list(self):
-        self.assertEqual(statuses(self.member("open").start().url, OTHER), SERVED)
-        for name, origins in (("listing", NAMED), ("closed", "")):
+    def test_the_program_etcd_allows_only_local_pages_unless_it_has_a_list(self):
+        url = self.member("usual").start().url
+        for origin in ("http://localhost:8080", "https://127.0.0.2", "http://[::1]:1", "http://tool.localhost"):
+            self.assertEqual(statuses(url, origin), SERVED, origin)
+        for origin in (OTHER, "null", "http://127.0.0.1.example", "http://notlocalhost", "http://192.0.2.1"):
+            self.assertEqual(statuses(url, origin), REFUSED, origin)
+        for name, origins, expected in (("listing", NAMED, REFUSED), ("closed", "", REFUSED), ("open", "*", SERVED)):
             listing = self.member(name)
             listing.flags["cors"] = origins
-            self.assertEqual(statuses(listing.start().url, OTHER), REFUSED)
+            self.assertEqual(statuses(listing.start().url, OTHER), expected)
+            self.assertEqual(statuses(listing.url, "http://localhost:8080"), expected)
 
     def test_the_program_etcd_refuses_pages_where_it_demands_a_certificate(self):
         member = self.member("closed", scheme="https")
         member.flags.update({"cert-file": self.key_store, "key-file": self.key_store,
                              "trusted-ca-file": self.authority.certificate})
         self.assertEqual(statuses(member.start().url, OTHER, *self.certified), REFUSED)
+        self.assertEqual(statuses(member.url, "http://localhost:8080", *self.certified), REFUSED)
         self.assertEqual(statuses(member.url, member.url, *self.certified), SERVED)
 
 

@@ -41,6 +41,7 @@ struct web_settings {
     bool has_gateway = true;                              ///< calls as JSON, also in a WebSocket
     /// The origins whose pages may use the port, such as "https://example.org". "*" allows all.
     std::vector<bytes> cors_origins{};
+    bool allows_local_pages = false; ///< as "*", but only for origins with a loopback host
     std::shared_ptr<health_counts> health = std::make_shared<health_counts>();
     std::shared_ptr<call_statistics> calls = std::make_shared<call_statistics>();
 };

@@ -13,6 +13,16 @@ bytes_view find_origin(const web_settings& in, bytes_view origin) {
     return found == in.cors_origins.end() ? bytes_view{} : bytes_view{*found};
 }
 
+/// A request without an origin counts, so that its response has the same fields as etcd's.
+bool is_local(bytes_view origin) {
+    for (const bytes_view scheme : {"http://", "https://"}) {
+        if (origin.starts_with(scheme)) {
+            return is_loopback_name(origin.substr(scheme.size()));
+        }
+    }
+    return origin.empty();
+}
+
 bool is_from_other_site(const request_head& request, client_link link) {
     const bytes_view origin = request.field("origin");
     const bytes_view host = request.field("host");
@@ -31,8 +41,11 @@ bool is_from_other_site(const request_head& request, client_link link) {
 
 bytes_view
 allowed_origin(const request_head& request, client_link link, const web_settings& settings) {
-    const bytes_view any = link == client_link::with_certificate ? "" : find_origin(settings, "*");
-    return any.empty() ? find_origin(settings, request.field("origin")) : any;
+    const bytes_view origin = request.field("origin");
+    const bool needs_no_name =
+        !find_origin(settings, "*").empty() || (settings.allows_local_pages && is_local(origin));
+    return needs_no_name && link != client_link::with_certificate ? bytes_view{"*"}
+                                                                  : find_origin(settings, origin);
 }
 
 bool is_from_unnamed_site(

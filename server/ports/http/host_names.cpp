@@ -27,4 +27,10 @@ bool is_own_name(bytes_view host) {
            name.ends_with(".localhost");
 }
 
+bool is_loopback_name(bytes_view host) {
+    const bytes name = text::lower_case(host_name(host));
+    return is_own_name(name) &&
+           (name.starts_with("127.") || name == "[::1]" || name.ends_with("localhost"));
+}
+
 } // namespace conclave

@@ -11,4 +11,7 @@ namespace conclave {
 /// site's page for a page of this server.
 [[nodiscard]] bool is_own_name(bytes_view host);
 
+/// True for localhost and for a loopback address as a browser writes it, with or without a port.
+[[nodiscard]] bool is_loopback_name(bytes_view host);
+
 } // namespace conclave
