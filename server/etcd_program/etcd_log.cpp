@@ -12,6 +12,7 @@
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>
+#include <filesystem>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -76,6 +77,10 @@ int open_output(std::string name, const given_flags& flags) {
     }
     if (name == "stdout") {
         return STDOUT_FILENO;
+    }
+    if (flags.is_on("enable-log-rotation")) { // only then does etcd create the directory
+        std::error_code ignored;              // `open` fails next
+        std::filesystem::create_directories(std::filesystem::path{name}.parent_path(), ignored);
     }
     const int opened = ::open(
         name.c_str(),

@@ -92,6 +92,13 @@ class Start(MemberCase):
         self.assertEqual({tuple(each) for each in lines}, {("level", "ts", "caller", "msg")})
         self.assertIn(READY, [each["msg"] for each in lines])
 
+    def test_log_rotation_creates_the_directory_of_the_log(self):
+        member = self.member("one")
+        path = os.path.join(self.scratch, "var", "logs", "etcd.log")
+        member.flags.update({"log-outputs": f"stderr,{path}", "enable-log-rotation": "true"})
+        member.start().stop()
+        self.assertGreater(os.path.getsize(path), 0)
+
 
 class BadInput(MemberCase):
     def test_each_mistake_gets_etcds_exit_code_and_names_its_flag(self):
