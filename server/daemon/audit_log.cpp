@@ -308,7 +308,10 @@ bool audit_log::writer::is_moved() const {
 
 void audit_log::writer::open() {
     close();
-    file_ = ::open(path_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, DEFFILEMODE);
+    // The events name users and protected paths. A log collector can read them through the group.
+    file_ = ::open(
+        path_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR | S_IRGRP
+    );
 }
 
 void audit_log::writer::close() {

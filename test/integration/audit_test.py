@@ -66,6 +66,8 @@ class WithFile(Audited):
         session.must("create", path="/after")
         await_that(lambda: os.path.exists(self.path) and "znode=/after\t" in self.text(), "a new file")
         self.assertNotIn("/before", self.text())
+        for each in (self.path, self.path + ".1"):
+            self.assertEqual(os.stat(each).st_mode & 0o137, 0, "at most 0640")
 
     def test_a_file_that_cannot_be_opened_again_is_told(self):
         folder = os.path.join(self.scratch, "logs")

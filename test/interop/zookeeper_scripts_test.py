@@ -124,6 +124,12 @@ class ToolsTest(ScriptsTest):
         self.assertEqual(*contents)
         self.assertEqual(contents[0], self.newest("log").read_bytes().rstrip(b"\0"))
 
+    def test_a_copy_of_a_private_log_is_private(self):
+        log = self.copy_of(self.newest("log"), damaged=True)
+        log.chmod(0o600)
+        run(self.scripts / LOG_TOOL, "-r", "-y", log)
+        self.assertEqual(Path(f"{log}.fixed").stat().st_mode & 0o777, 0o600)
+
     def test_the_beginning_of_a_log_is_copied(self):
         log = self.copy_of(self.files / "log.1")  # ZooKeeper rolls its log at random, so the newest may be too short
         end = int(log.suffix[1:], 16) + 3

@@ -7,7 +7,11 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <fcntl.h>
+#include <filesystem>
 #include <stdexcept>
+#include <sys/stat.h>
+#include <unistd.h>
 #include <zlib.h>
 
 namespace conclave::zookeeper_scripts {
@@ -61,9 +65,15 @@ std::optional<log_record> log_records::next() {
     return found;
 }
 
-log_copy::log_copy(std::string path)
-    : path_(std::move(path)), out_(path_, std::ios::binary | std::ios::trunc) {
-    if (!out_) {
+log_copy::log_copy(std::string path, const std::string& source) : path_(std::move(path)) {
+    const auto mode = static_cast<mode_t>(std::filesystem::status(source).permissions());
+    const int created =
+        ::open(path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, (mode & DEFFILEMODE) | S_IWUSR);
+    if (created >= 0) {
+        ::close(created);
+        out_.open(path_, std::ios::binary | std::ios::trunc);
+    }
+    if (!out_.is_open()) {
         throw std::runtime_error{
             fmt::format("{} cannot be written: {}", path_, std::strerror(errno))};
     }

@@ -51,8 +51,9 @@ private:
 /// A new file for a copy. It is removed again unless `finish` has succeeded.
 class log_copy {
 public:
+    /// The file gets at most the permissions of `source`.
     /// @throws std::runtime_error if the file cannot be created
-    explicit log_copy(std::string path);
+    log_copy(std::string path, const std::string& source);
     ~log_copy();
     log_copy(const log_copy&) = delete;
     log_copy& operator=(const log_copy&) = delete;

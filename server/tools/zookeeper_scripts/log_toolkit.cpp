@@ -141,7 +141,7 @@ public:
             throw tool_error{
                 exit_failed, fmt::format("Recovery file {} already exists or not writable", path)};
         }
-        copy_.emplace(path);
+        copy_.emplace(path, asked_.path);
     }
 
     void run() {
@@ -251,7 +251,7 @@ bool copy_until(log_records& from, log_copy& to, zxid end) {
 /// As in ZooKeeper, a failure is printed and does not change the exit code.
 void chop(const settings& asked, log_records& from, zxid end) {
     try {
-        log_copy copy{fmt::format("{}.chopped{}", asked.path, end.value)};
+        log_copy copy{fmt::format("{}.chopped{}", asked.path, end.value), asked.path};
         if (!copy_until(from, copy, end)) {
             const std::string name = std::filesystem::path{asked.path}.filename();
             throw std::runtime_error{fmt::format("Failed to chop {}", name)};
