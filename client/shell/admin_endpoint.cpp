@@ -110,12 +110,19 @@ outcome<std::string> proof_in(const std::string& token_file) {
     return fmt::format("Bearer {}", token);
 }
 
-outcome<json> body_of(unsigned status, const std::string& text) {
+outcome<json> body_of(unsigned status, const std::string& text, const std::string& token_file) {
     json body = json::parse(text, nullptr, false);
     if (!body.is_object()) {
         return failed_because(
             "there is no admin endpoint of Conclave at this address, or it needs https:// before it"
         );
+    }
+    if (status == 401 && !token_file.empty()) {
+        return failed_because(fmt::format(
+            "the admin endpoint rejects the token in {}. The right one is on that server, in "
+            "admin.tokenFile, or in admin-token in dataDir",
+            token_file
+        ));
     }
     if (status == 401) {
         return failed_because(
@@ -229,7 +236,7 @@ outcome<json> ask_admin(
             )
         );
     }
-    return body_of(call->response().status(), said.text);
+    return body_of(call->response().status(), said.text, token_file);
 }
 
 } // namespace conclave::shell

@@ -556,7 +556,7 @@ class WithoutPreparation(BackupTest):
         wrong = os.path.join(self.scratch, "wrong")
         with open(wrong, "w", encoding="ascii") as file:
             file.write("not-the-right-token\n")
-        self.assert_refused("-a", self.admin(node), "--token-file", wrong, says="rejects the token")
+        self.assert_refused("-a", self.admin(node), "--token-file", wrong, says="rejects the token. The right one is")
 
     def test_no_other_secret_is_sent_to_a_server_that_asks_for_it(self):
         secret = os.path.join(self.scratch, "id_rsa")
@@ -889,6 +889,9 @@ class OverTls(BackupTest):
             code, text = take(refused, *options)
             self.assertEqual(code, 1, text)
         self.assert_says(take(address, "--ca", os.path.join(self.scratch, "none"))[1], "none: No such file")
+        untrusted = take(address, "--ca", other.certificate, *keys)[1]
+        self.assertIn("with --ca", untrusted)
+        self.assertNotIn("--admin", untrusted)
         without_tls = f"https://{LOOPBACK}:{node.port}"
         code, text = take(f"{without_tls},{address}", "--ca", authority.certificate, *keys)
         self.assertEqual(code, 0, text)

@@ -117,6 +117,10 @@ class Values(WithShell):
         self.assertEqual(self.must("kv", "get", "a", environment={"CONCLAVE_ETCD_USER": "root:hunter2"}).lines, ["1"])
         self.must("--etcd-user", "root:hunter2", "lock", "-kv", "deploy", "true")
         self.assert_fails(1, "--token-file", "why", "leases")
+        wrong = f"{self.scratch}/wrong"
+        with open(wrong, "w", encoding="ascii") as file:
+            file.write("not-the-right-token\n")
+        self.assert_fails(1, f"rejects the token in {wrong}", "why", "leases", "--token-file", wrong)
         self.must("why", "leases", "--token-file", self.token_file)
 
     def test_tls_is_used_and_never_dropped(self):

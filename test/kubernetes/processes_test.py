@@ -171,7 +171,7 @@ class WithoutLookupTest(ReleaseTest):
             self.assertEqual(done.returncode, 0, done.stderr)
         (self.scratch / "wrong").write_text("a-token-of-another-release")
         refused = self.release.execute(0, "conclave", "--token-file", self.scratch / "wrong", "why", "no-leader")
-        self.assertIn("authentication required", refused.stderr)
+        self.assertIn("rejects the token in", refused.stderr)
 
     def test_a_repeated_restore_never_replaces_newer_data(self):
         restore = {"claim": "conclave-backups"}

@@ -19,12 +19,30 @@ std::string refusal(const admin_address& by, const download_outcome& answer) {
             to_string(by)
         );
     }
+    if (answer.status == status_forbidden) {
+        return fmt::format("the server {} rejects the request: {}", to_string(by), answer.problem);
+    }
+    // The server's own text cannot tell a wrong token from a missing one.
+    if (by.authorization.starts_with("Bearer ")) {
+        return fmt::format(
+            "the server {} rejects the token. The right one is on that server's machine, in the "
+            "file that admin.tokenFile names, or in admin-token in dataDir",
+            to_string(by)
+        );
+    }
     return fmt::format(
-        "the server {} rejects the {}: {}",
-        to_string(by),
-        answer.status == status_unauthorized ? "token or password" : "request",
-        answer.problem
+        "the server {} rejects the name and password; check --credentials-file", to_string(by)
     );
+}
+
+std::string advice_for(const download_failure& failed, const std::string& if_unreached) {
+    if (failed.is_untrusted) {
+        return ". Name the CA that has issued it with --ca, and use a host that it names";
+    }
+    if (failed.is_aborted) {
+        return ". The log of the server may say why";
+    }
+    return failed.is_unreached ? ". " + if_unreached : "";
 }
 
 } // namespace
@@ -58,9 +76,7 @@ admin_client::download(const std::string& target, function_ref<bool(bytes_view)>
     expects_confirmation_ = answer && answer->expects_confirmation;
     was_aborted_ = !answer && answer.error().is_aborted;
     if (!answer) {
-        return unexpected{
-            answer.error().text + (answer.error().is_unreached ? ". " + advice_ : "") +
-            (was_aborted_ ? ". The log of the server may say why" : "")};
+        return unexpected{answer.error().text + advice_for(answer.error(), advice_)};
     }
     if (answer->status == status_unauthorized || answer->status == status_forbidden) {
         return unexpected{refusal(server, *answer)};

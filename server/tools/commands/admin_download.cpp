@@ -108,6 +108,7 @@ private:
         using enum remote::stream_failure::kind;
         download_failure made = failure(step_of(failed.which()), failed.what());
         made.is_unreached = !is_reached_ && failed.which() != unusable_file;
+        made.is_untrusted = failed.which() == untrusted;
         made.is_aborted = failed.which() == broken && is_accepted();
         return made;
     }

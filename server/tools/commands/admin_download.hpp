@@ -44,6 +44,7 @@ struct download_failure {
     std::string text;
     bool is_unreached = false; ///< no connection: another server may be reachable
     bool is_aborted = false;   ///< the server has ended the connection within the body
+    bool is_untrusted = false; ///< unreached, because its certificate was refused
 };
 
 /// Sends a GET and passes the body to `sink` as it arrives, until `sink` returns false. Blocks.
