@@ -139,7 +139,7 @@ manual_section node_commands() {
              {"conclave create /greeting hello",
               "conclave create -p /apps/web/config '{\"port\": 80}'",
               "conclave create /secret data digest:bob:HASH=:cdrwa"},
-             {{"-p", "also create missing parents; DATA and ACL do not apply to them", only_here},
+             {{"-p", "also create missing parents, with the ACL but without the data", only_here},
               {"-s", "sequential: the server appends a number to the name"},
               {"-e", "ephemeral: deleted when the session ends"},
               {"-c", "container: deleted after its last child was deleted"},
@@ -226,7 +226,9 @@ manual_section subtree_commands() {
               "conclave diff -with staging1:2181 /apps/web"},
              {{"-acl", "also compare the ACLs"},
               {"-with SERVERS", "RIGHT is in another ensemble (default: the same path there)"}},
-             "The exit code is 10 if the subtrees differ."},
+             "The exit code is 10 if the subtrees differ. Ephemeral znodes that only one side has "
+             "are counted separately, and are not differences. Neither are /zookeeper/config and "
+             "the usage of quotas, unless you name such a znode."},
             {own("export", 1, 2, 1, commands::export_subtree),
              "[-plain] PATH [FILE]",
              "write a subtree to a file, as JSON",

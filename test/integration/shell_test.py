@@ -345,6 +345,26 @@ class Trees(ShellTest):
         self.assertEqual(done.code, 10, done)
         self.assertEqual(done.lines, ["< /left", "> /right", '! /b  data: "data of /t/b" and "other"'])
 
+    def test_diff_finds_no_difference_in_a_faithful_copy(self):
+        self.must("cp", "-r", "/t", "/u")
+        self.session(self.server).must("create", path="/t/owned", flags=1)
+        done = self.must("diff", "/t", "/u")
+        self.assertEqual(done.output, "no differences\n")
+        self.assertIn("skipped 1 ephemeral nodes", done.errors)
+        first, second = (Ensemble(self, {"standaloneEnabled": "false"}, count=1).start().nodes[0] for _ in range(2))
+        self.assertEqual(shells.run(first, "diff", "-with", second.connect_string, "/").code, 0)
+        self.assertEqual(shells.run(first, "diff", "-with", second.connect_string, "/zookeeper/config").code, 10)
+
+    def test_create_gives_missing_parents_the_acl(self):
+        owner = ("--auth", "digest:ops:secret")
+        self.assertEqual(shells.run(self.server, "create", "-p", "/own/db/address", "x", "world:anyone:r", options=owner).code, 0)
+        self.assertEqual(shells.run(self.server, "create", "/own/db/other", options=owner).code, 0)
+        self.must("create", "-p", "/given/db/address", "x", "world:anyone:r")
+        for top in ("/own", "/given"):
+            for words in (("delete", f"{top}/db/address"), ("create", f"{top}/x"), ("create", f"{top}/db/x"),
+                          ("setAcl", f"{top}/db", "world:anyone:cdrwa")):
+                self.must_fail(6, *words)
+
     def test_diff_compares_two_ensembles(self):
         other = self.node().start()
         done = self.run_shell("diff", "-with", other.connect_string, "/t", "/")

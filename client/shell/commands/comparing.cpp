@@ -6,6 +6,8 @@
 #include "client/shell/shell.hpp"
 #include "client/shell/subtree_contents.hpp"
 
+#include <conclave/path.hpp>
+
 #include <fmt/format.h>
 
 #include <compare>
@@ -32,6 +34,12 @@ outcome<std::unique_ptr<connection>> connect_to(shell& in, const std::string& se
             failure{exit_code::not_connected, describe_unreachable(servers, failed), failed, {}}};
     }
     return other;
+}
+
+/// The servers write these themselves: their addresses, and usage that counts ephemeral nodes.
+bool is_written_by_servers(const std::string& path) {
+    return path == "/zookeeper/config" || (path::is_at_or_below(path, "/zookeeper/quota") &&
+                                           path::name_of(path) == "zookeeper_stats");
 }
 
 /// One of the subtrees, node by node.
@@ -74,6 +82,13 @@ public:
         if (compared) {
             compared = found_.for_each([this](const answer::difference& each) { in_.print(each); });
         }
+        if (ephemeral_count_ > 0) {
+            in_.output().remark(fmt::format(
+                "skipped {} ephemeral nodes that only one side has: they belong to the sessions "
+                "that created them",
+                ephemeral_count_
+            ));
+        }
         if (compared) {
             compared = first_unreadable_;
         }
@@ -91,10 +106,10 @@ private:
                                : !right.node() ? std::strong_ordering::less
                                                : compare_in_walk(left.path(), right.path());
             if (order < 0) {
-                note('<', left.path(), {});
+                note_alone('<', left);
             } else if (order > 0) {
-                note('>', right.path(), {});
-            } else {
+                note_alone('>', right);
+            } else if (left.path().empty() || !is_written_by_servers(left.node()->path) || !is_written_by_servers(right.node()->path)) {
                 common_paths_.push_back(left.path());
                 common_left_.add(*left.node());
                 common_right_.add(*right.node());
@@ -128,6 +143,15 @@ private:
 
     void note(char side, const std::string& path, std::string what) {
         found_.add({side, '/' + path, std::move(what)});
+    }
+
+    /// No copy has the ephemeral nodes of its source for long.
+    void note_alone(char mark, const compared_side& side) {
+        if (mode_of(side.node()->stat).what == node_mode::kind::ephemeral) {
+            ++ephemeral_count_;
+        } else {
+            note(mark, side.path(), {});
+        }
     }
 
     void compare_contents() {
@@ -179,7 +203,8 @@ private:
     contents_batch common_left_;
     contents_batch common_right_;
     difference_list found_;
-    outcome<> first_unreadable_; ///< the failure, if there is one
+    std::size_t ephemeral_count_ = 0; ///< of those that only one side has
+    outcome<> first_unreadable_;      ///< the failure, if there is one
 };
 
 } // namespace

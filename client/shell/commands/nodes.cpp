@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <limits>
 
 namespace conclave::shell::commands {
@@ -96,22 +97,76 @@ std::vector<std::string> missing_ancestors(shell& in, const std::string& path) {
     return missing;
 }
 
-/// Another client may create a parent in the meantime.
-outcome<> create_parents(shell& in, const std::string& path) {
-    const std::vector<std::string> missing = missing_ancestors(in, path);
-    std::vector<operation::create> parents;
-    parents.reserve(missing.size());
-    for (const std::string& each : missing) {
-        parents.push_back({each, std::nullopt, client::create_options{create_mode::persistent}});
-    }
-    const auto replies = in.server().ask_all(std::move(parents));
-    for (std::size_t at = 0; at < replies.size(); ++at) {
-        if (!replies[at] && replies[at].error() != errc::node_exists) {
-            return failed_with(replies[at].error(), missing[at]);
+/// Creates the missing parents of a node. They get its ACL, because the parent's ACL decides who
+/// may delete and replace a node.
+class parent_maker {
+public:
+    parent_maker(shell& in, std::optional<client::acl> given) : in_(in), given_(std::move(given)) {}
+
+    outcome<> create_above(const std::string& path) {
+        const std::vector<std::string> missing = missing_ancestors(in_, path);
+        if (!given_) {
+            return create_all(missing, client::create_options{create_mode::persistent});
         }
+        // The given ACL need not let the creator add a child.
+        auto made = create_all(missing, given_with(client::creator_acl().front()));
+        if (made || made.error().error != errc::invalid_acl) {
+            return made;
+        }
+        // No ACL can name a client without a login, so all may add children until `finish`.
+        is_provisional_ = true;
+        client::acl_entry anyone = client::open_acl().front();
+        anyone.permissions = permission::create | permission::admin;
+        return create_all(missing, given_with(anyone));
     }
-    return {};
-}
+
+    /// Call it after the node's creation, also after a failure.
+    outcome<> finish() {
+        outcome<> finished;
+        for (const std::string& each : provisional_) {
+            // The version reveals a client that has changed the ACL in the meantime.
+            const auto set =
+                in_.server().ask(operation::set_acl{each, *given_, client::acl_version{0}});
+            if (!set && finished) {
+                finished = with_sequel(failed_with(set.error(), each).error, "Check its ACL");
+            }
+        }
+        return finished;
+    }
+
+private:
+    [[nodiscard]] client::create_options given_with(const client::acl_entry& more) const {
+        client::acl entries = *given_;
+        if (std::ranges::count(entries, more) == 0) {
+            entries.push_back(more);
+        }
+        return client::create_options{create_mode::persistent}.with_acl(std::move(entries));
+    }
+
+    /// Another client may create a parent in the meantime.
+    outcome<> create_all(const std::vector<std::string>& paths, const client::create_options& how) {
+        std::vector<operation::create> parents;
+        parents.reserve(paths.size());
+        for (const std::string& each : paths) {
+            parents.push_back({each, std::nullopt, how});
+        }
+        const auto replies = in_.server().ask_all(std::move(parents));
+        for (std::size_t at = 0; at < replies.size(); ++at) {
+            if (!replies[at] && replies[at].error() != errc::node_exists) {
+                return failed_with(replies[at].error(), paths[at]);
+            }
+            if (replies[at] && is_provisional_) {
+                provisional_.push_back(paths[at]);
+            }
+        }
+        return {};
+    }
+
+    shell& in_;
+    std::optional<client::acl> given_;
+    bool is_provisional_ = false;
+    std::vector<std::string> provisional_; ///< the parents whose ACL is still too wide
+};
 
 unexpected<failure> missing_parent(shell& in, const std::string& path) {
     const std::error_code error = make_error_code(errc::no_node);
@@ -149,12 +204,16 @@ outcome<> create(shell& in, const arguments& given) {
     if (given.count() > 1) {
         data = given.word(1);
     }
-    if (given.has("p")) {
-        if (auto parents = create_parents(in, path); !parents) {
-            return parents;
-        }
+    parent_maker parents{
+        in, given.count() > 2 ? std::optional{*parse_acl(given.word(2))} : std::nullopt};
+    if (auto above = given.has("p") ? parents.create_above(path) : outcome<>{}; !above) {
+        static_cast<void>(parents.finish()); // the first failure says more
+        return above;
     }
     auto made = in.server().ask(operation::create{path, std::move(data), *options});
+    if (auto finished = parents.finish(); !finished) {
+        return finished;
+    }
     if (!made && made.error() == errc::no_node && !in.is_zkcli()) {
         return missing_parent(in, path);
     }
