@@ -10,7 +10,7 @@ namespace conclave::access {
 enum class listing { allowed, refused, no_node };
 
 /// Returns the part of `path` that the caller could have found by listing each parent, at least
-/// "/".
+/// "/". Below a parent that does not exist, there is nothing to protect.
 [[nodiscard]] bytes_view
 visible_part(bytes_view path, function_ref<listing(bytes_view parent)> list);
 
