@@ -4,6 +4,7 @@
 #include "server/configuration/entry_reader.hpp"
 #include "server/configuration/java_flags.hpp"
 #include "server/configuration/properties.hpp"
+#include "server/configuration/protections.hpp"
 #include "server/configuration/resolve_etcd.hpp"
 
 #include <conclave/text.hpp>
@@ -113,8 +114,12 @@ void read_dynamic_file(draft& into, report& out, load_options options) {
     }
 }
 
-loaded finish(draft from, report& out) {
+loaded finish(draft from, report& out, bool is_for_server = true) {
+    const origins given = from.given;
     settings values = resolve(std::move(from), out);
+    if (is_for_server) {
+        check_protections(values, given, out);
+    }
     return {std::move(values), out.entries()};
 }
 
@@ -169,9 +174,11 @@ loaded load(const std::string& path, load_options options) {
         return finish_as_any_server(into, out);
     }
     read_dynamic_file(into, out, options);
-    warn_of_java_flags(into.given, {path, 0}, out);
+    if (options.is_for_server) {
+        check_java_flags(into.given, {path, 0}, out);
+    }
     inspect_data_directories(into, out);
-    loaded outcome = finish(std::move(into), out);
+    loaded outcome = finish(std::move(into), out, options.is_for_server);
     outcome.properties.assign(options.properties.begin(), options.properties.end());
     return outcome;
 }
@@ -202,7 +209,7 @@ loaded from_arguments(std::span<const std::string_view> arguments) {
     for (std::size_t index = 0; index < arguments.size(); ++index) {
         reader.read(keys[index], arguments[index], at);
     }
-    warn_of_java_flags(into.given, at, out);
+    check_java_flags(into.given, at, out);
     offer_etcd_port(into);
     inspect_data_directories(into, out);
     return finish(std::move(into), out);
@@ -213,7 +220,7 @@ loaded without_file() {
     draft into("default configuration");
     into.values.data_directory = settings{}.data_directory;
     into.values.core.tick = std::chrono::milliseconds{2'000};
-    warn_of_java_flags(into.given, {"default configuration", 0}, out);
+    check_java_flags(into.given, {"default configuration", 0}, out);
     offer_etcd_port(into);
     inspect_data_directories(into, out);
     return finish(std::move(into), out);

@@ -18,12 +18,15 @@ struct load_options {
     /// `KEY=VALUE` from the command line. Lines of the file replace them, as in ZooKeeper.
     std::span<const std::string> properties{};
     bool reads_other_files = true; ///< false: the file is meant for another machine
+    /// False for a tool that only looks for the data. It lacks the flags that the server gets, so
+    /// it cannot decide whether the server's protections are complete.
+    bool is_for_server = true;
 };
 
 /// The outcome: always complete, and to be used only if `usable`.
 struct loaded {
     settings values;
-    std::vector<diagnostic> diagnostics; ///< all of them, in the order of discovery
+    std::vector<diagnostic> diagnostics;   ///< all of them, in the order of discovery
     std::vector<std::string> properties{}; ///< of `load_options`, to load the file again
 
     /// False if any diagnostic is an error.

@@ -58,8 +58,9 @@ key_topic operation_keys(draft& into) {
          "Write an audit log of changes and logins, in the format of ZooKeeper's audit log. Each "
          "line has the user, address, operation and result."},
         {path("audit.logFile", values.audit_file),
-         "File for the audit log. If unset, audit lines go to the server's log. To rotate the "
-         "file, rename it. The server then creates a new file."},
+         "File for the audit log. Setting it turns the audit log on, unless audit.enable is false. "
+         "If unset, audit lines go to the server's log. To rotate the file, rename it. The server "
+         "then creates a new file."},
     };
     return {"Operation", std::move(keys)};
 }

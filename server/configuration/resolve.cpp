@@ -29,6 +29,7 @@ public:
 
     void run() {
         settle_directories();
+        settle_switches();
         settle_session_timeouts();
         settle_limits();
         settle_declared_members();
@@ -54,6 +55,16 @@ private:
         }
         if (values_.log_directory.empty()) {
             values_.log_directory = values_.data_directory;
+        }
+    }
+
+    /// The details of a protection turn it on, unless the file explicitly turns it off.
+    void settle_switches() {
+        if (!from_.given.has("enforce.auth.enabled")) {
+            values_.enforce_auth_enabled = !values_.enforce_auth_schemes.empty();
+        }
+        if (!from_.given.has("audit.enable")) {
+            values_.core.is_audited = !values_.audit_file.empty();
         }
     }
 
@@ -387,13 +398,6 @@ private:
             );
         }
         check_super_digest();
-        if (!values_.core.authentication.x509_super_user.empty() && !shows_certificates(values_)) {
-            out_.warn(
-                at("X509AuthenticationProvider.superUser"),
-                "X509AuthenticationProvider.superUser has no effect: clients present no "
-                "certificates, because they connect without TLS, or because of ssl.clientAuth=none"
-            );
-        }
     }
 
     /// A digest that no password has keeps the operator out when he needs to get in. The value is a

@@ -46,7 +46,8 @@ std::string key_that_expects_logins(const settings& values) {
 void settle_sasl(draft& from, report& out) {
     sasl_options& options = from.values.sasl;
     options.expected_by = key_that_expects_logins(from.values);
-    if (!options.expected_by.empty() && options.jaas_file.empty()) {
+    // For a super user, `check_protections` reports an error instead.
+    if (!options.expected_by.empty() && options.jaas_file.empty() && options.super_users.empty()) {
         out.warn(
             from.given.of(options.expected_by),
             fmt::format(
@@ -57,8 +58,10 @@ void settle_sasl(draft& from, report& out) {
             )
         );
     }
+    auto& authentication = from.values.core.authentication;
+    authentication.has_ensemble_scheme = !authentication.ensemble_names.empty();
     for (const auto& [key, class_name] : options.providers) {
-        from.values.core.authentication.has_ensemble_scheme |= class_name == ensemble_provider;
+        authentication.has_ensemble_scheme |= class_name == ensemble_provider;
         if (!is_built_in_provider(class_name)) {
             out.warn(
                 from.given.of(key),

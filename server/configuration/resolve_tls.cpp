@@ -94,6 +94,9 @@ private:
         const bool endpoint_uses_it = values_.admin_forces_https || values_.admin_port_is_unified;
         family servers{"ssl.quorum.", values_.quorum_tls, true, {}, is_used || endpoint_uses_it};
         settle(servers);
+        if (!from_.given.has("ssl.quorum.clientHostnameVerification")) {
+            values_.quorum_tls.verifies_client_host_name &= values_.quorum_tls.verifies_host_name;
+        }
         if (!is_wanted || has_stores(servers)) {
             return;
         }
@@ -118,20 +121,8 @@ private:
         if (!values_.admin_enabled) {
             return;
         }
-        constexpr std::string_view consequence = "the admin endpoint is not opened";
-        if (values_.admin_needs_client_auth && !values_.admin_forces_https) {
-            out_.warn(
-                at("admin.needClientAuth"),
-                fmt::format(
-                    "admin.needClientAuth=true needs admin.forceHttps=true, because clients "
-                    "without TLS present no certificate; {}",
-                    consequence
-                )
-            );
-            values_.admin_enabled = false;
-        } else if (values_.admin_forces_https && !has_stores(keys)) {
-            warn_of_missing_stores(keys, "admin.forceHttps", consequence);
-            values_.admin_enabled = false;
+        if (values_.admin_forces_https) {
+            check_stores(keys, "admin.forceHttps");
         } else if (values_.admin_port_is_unified && !has_stores(keys)) {
             warn_of_missing_stores(
                 keys, "admin.portUnification", "the admin endpoint accepts only HTTP"

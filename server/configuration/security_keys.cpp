@@ -143,15 +143,14 @@ key_topic authentication_keys(draft& into) {
          "scheme \"x509\", such as CN=admin,O=Example,C=DE. If unset, no certificate has all "
          "permissions."},
         {guard("enforce.auth.enabled", values.enforce_auth_enabled),
-         "Require clients to authenticate with one of the schemes in enforce.auth.schemes before "
-         "their first request."},
+         "If unset, this is true whenever enforce.auth.schemes is set. An explicit false suspends "
+         "that requirement."},
         {words("enforce.auth.schemes", values.enforce_auth_schemes),
-         "Schemes for enforce.auth.enabled, separated by commas: digest, ip, sasl and, with TLS "
-         "for clients, x509."},
+         "Require clients to authenticate with one of these schemes before their first request. "
+         "Separate them by commas: digest, ip, sasl and, with TLS for clients, x509."},
         {words("ensembleAuthName", authentication.ensemble_names),
          "Names of this ensemble, separated by commas. A client that names a different ensemble "
-         "with the scheme \"ensemble\" is disconnected. The scheme needs a line "
-         "`authProvider.N=org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider`."},
+         "with the scheme \"ensemble\" is disconnected."},
         {lines("authProvider.*", values.sasl.providers)},
     };
     return {"Authentication", std::move(keys)};
@@ -225,8 +224,7 @@ key_topic client_tls_keys(draft& into) {
          "want, it is optional. With none, the server does not ask for one. Any certificate that a "
          "client presents must be valid."},
         {guard("ssl.hostnameVerification", tls.verifies_host_name),
-         "Verify the host names in certificates. If false, ssl.clientHostnameVerification has no "
-         "effect."},
+         "Verify the host names in certificates. ssl.clientHostnameVerification requires this."},
         {guard("ssl.clientHostnameVerification", tls.verifies_client_host_name),
          "Require that the certificate of a client names the address from which it connects."},
         {java_number(

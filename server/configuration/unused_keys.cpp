@@ -31,6 +31,9 @@ constexpr std::string_view local_sessions = "all sessions are global here";
 constexpr std::string_view no_ocsp =
     "this release has no OCSP, so a revoked certificate would be accepted; remove this line and "
     "use revocation lists in the trust store (ssl.crl, ssl.quorum.crl)";
+constexpr std::string_view no_java_classes =
+    "this server cannot load Java classes, so it would accept certificates that the class rejects; "
+    "remove this line, and let the trust store decide";
 constexpr std::string_view no_reverse_lookup =
     "certificates are checked without reverse DNS lookups";
 constexpr std::string_view no_sasl_between_servers =
@@ -129,8 +132,8 @@ std::vector<key_row> unused_keys() {
         // TLS of clients.
         refused("ssl.ocsp", no_ocsp, "false"),
         missing("ssl.allowReverseDnsLookup", no_reverse_lookup, "false"),
-        missing("ssl.context.supplier.class", "it cannot load Java classes"),
-        missing("ssl.authProvider", "x509 is the only provider", "x509"),
+        refused("ssl.context.supplier.class", no_java_classes, ""),
+        refused("ssl.authProvider", no_java_classes, "x509"),
         ignored("ssl.sslProvider", "the only provider is OpenSSL"),
         missing("ssl.*", "it has no such setting"),
         ignored("fips-mode", "FIPS mode is set in the configuration of OpenSSL"),
@@ -138,7 +141,7 @@ std::vector<key_row> unused_keys() {
         // TLS between servers.
         refused("ssl.quorum.ocsp", no_ocsp, "false"),
         missing("ssl.quorum.allowReverseDnsLookup", no_reverse_lookup, "false"),
-        missing("ssl.quorum.context.supplier.class", "it cannot load Java classes"),
+        refused("ssl.quorum.context.supplier.class", no_java_classes, ""),
         ignored(
             "ssl.quorum.clientAuth", "servers always present certificates to each other", "need"
         ),

@@ -42,7 +42,7 @@ class Origins(MemberCase):
 
     def serve(self, settings):
         server = self.node({"etcd.secureClientPort": free_port(), "ssl.keyStore.location": self.key_store,
-                            "ssl.trustStore.location": self.authority.certificate, **settings})
+                            "ssl.trustStore.location": self.authority.certificate, "etcd.clientAuth": "none", **settings})
         open_port(server)
         self.keys = keys_of(self, server.start())
         self.plain = f"http://{LOOPBACK}:{server.settings['etcd.clientPort']}"

@@ -281,6 +281,13 @@ class ServerScriptTest(ScriptsTest):
         self.assertEqual(error, f"Using config: {configuration}\n")
         self.assertEqual(re.findall(r"-D[\w.=]+", command), ["-Dzookeeper.audit.enable=true", "-Djute.maxbuffer=4096"])
 
+    def test_a_restriction_that_the_server_would_not_get_stops_the_start(self):
+        configuration = self.configure("ours")
+        (SCRATCH / "jvm.options").write_text("-Dzookeeper.enforce.auth.schemes=digest\n", encoding="utf-8")
+        code, _, error = run(self.scripts / "zkServer.sh", "restart", configuration, SERVER_JVMFLAGS="@jvm.options")
+        self.assertEqual(code, 1)
+        self.assertIn("would lack the protection of -Dzookeeper.enforce.auth.schemes", error)
+
     def test_the_printed_command_starts_the_server(self):
         configuration = self.configure("ours")
         code, command, _ = run(self.scripts / "zkServer.sh", "print-cmd", configuration, ZOO_LOG_DIR=str(SCRATCH))

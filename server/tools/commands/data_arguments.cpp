@@ -37,7 +37,7 @@ load_named_configuration(const std::string& file, configuration::load_options op
 std::optional<maintenance::data_place> find_data(const std::string& given, std::string log) {
     std::error_code failed;
     if (fs::is_regular_file(given, failed)) {
-        const auto read = load_named_configuration(given);
+        const auto read = load_named_configuration(given, {.is_for_server = false});
         if (!read) {
             return std::nullopt;
         }

@@ -263,7 +263,7 @@ TEST_CASE("load: HTTPS of the admin endpoint works with its keys", "[load][admin
               .admin_needs_client_auth);
 }
 
-TEST_CASE("load: an endpoint that cannot be protected as demanded stays closed", "[load][admin]") {
+TEST_CASE("load: an endpoint that cannot be protected as demanded is an error", "[load][admin]") {
     const std::string key = "ssl.quorum.keyStore.location=/k.pem\n";
     for (const std::string& lines :
          {std::string{"admin.forceHttps=true\n"},
@@ -271,10 +271,8 @@ TEST_CASE("load: an endpoint that cannot be protected as demanded stays closed",
           "admin.portUnification=true\nadmin.needClientAuth=true\n" + key,
           "admin.forceHttps=true\nadmin.needClientAuth=true\n" + key}) {
         CAPTURE(lines);
-        const loaded outcome = parse_more(lines);
-        CHECK(outcome.usable());
-        CHECK(count_of(outcome, severity::warning) == 1);
-        CHECK_FALSE(outcome.values.admin_enabled);
+        CHECK_FALSE(parse_more(lines).usable());
+        CHECK(parse_more(lines + "admin.enableServer=false\n").usable());
     }
     const loaded outcome = parse_more("admin.portUnification=true\n");
     CHECK(says(
@@ -333,13 +331,12 @@ TEST_CASE("load: a missing feature is a warning", "[load]") {
     CHECK(count_of(parse_more(built_in + "X509AuthenticationProvider\n"), severity::warning) == 0);
     CHECK(values_of(built_in + "EnsembleAuthenticationProvider\n")
               .core.authentication.has_ensemble_scheme);
-    CHECK(count_of(parse_more("ssl.context.supplier.class=a.B\n"), severity::warning) == 1);
 }
 
 TEST_CASE("load: a SASL key without a JAAS file is a warning", "[load]") {
     CHECK(says(
-        parse_more("superUser.a=bob\n"),
-        "zoo.cfg:4: warning: superUser.a: no client can log in with SASL; set "
+        parse_more("sasl.serverconfig=Own\n"),
+        "zoo.cfg:4: warning: sasl.serverconfig: no client can log in with SASL; set "
         "java.security.auth.login.config to the JAAS file"
     ));
     CHECK(parse_more("superUser.a=bob\njava.security.auth.login.config=f\n").diagnostics.empty());
@@ -396,11 +393,9 @@ TEST_CASE(
     CHECK_FALSE(parse_more(enforced + secure + "ssl.clientAuth=none\n").usable());
 }
 
-TEST_CASE("load: a super user by certificate needs clients that show one", "[load]") {
-    const std::string super_user = "X509AuthenticationProvider.superUser=CN=admin,O=Example\n";
-    const loaded outcome = parse_more(super_user);
-    CHECK(outcome.values.core.authentication.x509_super_user == "CN=admin,O=Example");
-    CHECK(count_of(outcome, severity::warning) == 1);
+TEST_CASE("load: the highest id in a server line is 255", "[load]") {
+    CHECK(parse_more("server.255=a:1:2\n").usable());
+    CHECK_FALSE(parse_more("server.256=a:1:2\n").usable());
 }
 
 TEST_CASE("load: a choice that gives safety away is a warning", "[load]") {

@@ -94,6 +94,92 @@ TEST_CASE("protection: other keys may have the prefix", "[protection]") {
     CHECK(outcome.values.core.checkpoint.transaction_count_max == 5);
 }
 
+TEST_CASE("protection: its details turn it on unless a line turns it off", "[protection]") {
+    const std::string schemes = "enforce.auth.schemes=digest\n";
+    CHECK(parse_line(schemes).values.enforce_auth_enabled);
+    CHECK_FALSE(parse_line(schemes + "enforce.auth.enabled=false").values.enforce_auth_enabled);
+    CHECK_FALSE(parse_line("enforce.auth.schemes=x509").usable());
+    CHECK(parse_line("audit.logFile=/a").values.core.is_audited);
+    CHECK_FALSE(parse_line("audit.logFile=/a\naudit.enable=false").values.core.is_audited);
+    CHECK(parse_line("ensembleAuthName=a").values.core.authentication.has_ensemble_scheme);
+}
+
+TEST_CASE("protection: a setting is refused until its other half is there", "[protection]") {
+    const std::string stores = "ssl.keyStore.location=/k\nssl.trustStore.location=/t\n";
+    const std::string tls = stores + "secureClientPort=2281\n";
+    const std::string etcd_tls = stores + "etcd.secureClientPort=2379\n";
+    const std::string peers =
+        "server.1=a:1:2\nstandaloneEnabled=false\n"
+        "ssl.quorum.keyStore.location=/k\nssl.quorum.trustStore.location=/t\n";
+    const std::string jaas = "java.security.auth.login.config=f\n";
+
+    struct half {
+        std::string line;
+        std::string idle_with;
+        std::string completed_by;
+    };
+
+    const half halves[] = {
+        {"enforce.auth.schemes=digest",
+         jaas + "sessionRequireClientSASLAuth=true",
+         "sessionRequireClientSASLAuth=false"},
+        {"DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4=",
+         "DigestAuthenticationProvider.enabled=false",
+         "DigestAuthenticationProvider.enabled=true"},
+        {"X509AuthenticationProvider.superUser=CN=a", "", tls},
+        {"superUser.a=bob", "", jaas},
+        {"ssl.clientAuth=need", stores, tls},
+        {"ssl.trustStore.location=/t",
+         "ssl.keyStore.location=/k\netcd.secureClientPort=2379",
+         "etcd.clientAuth=none"},
+        {"ssl.crl=true", tls + "ssl.clientAuth=none", "ssl.clientAuth=need"},
+        {"ssl.crl=true", etcd_tls + "etcd.clientAuth=none", "etcd.clientAuth=need"},
+        {"ssl.clientHostnameVerification=true", "", tls},
+        {"ssl.clientHostnameVerification=true",
+         tls + "ssl.hostnameVerification=false",
+         "ssl.hostnameVerification=true"},
+        {"etcd.clientAuth=need", "etcd.clientPort=2378", etcd_tls},
+        {"ssl.quorum.crl=true", peers, "portUnification=true"},
+        {"ssl.quorum.clientHostnameVerification=true",
+         "ssl.quorum.hostnameVerification=false",
+         "ssl.quorum.hostnameVerification=true"},
+        {"admin.needClientAuth=true", peers, "admin.forceHttps=true"}};
+    // `parse` reads no myid, so it always objects to the server lines.
+    const auto errors_of = [](const std::string& lines) {
+        std::string found;
+        for (const diagnostic& each : parse_line(lines).diagnostics) {
+            const bool counts =
+                each.level == severity::error && each.text.find("myid") == std::string::npos;
+            found += counts ? to_string(each) : "";
+        }
+        return found;
+    };
+    for (const auto& [line, idle_with, completed_by] : halves) {
+        const std::string lines = line + '\n' + idle_with + '\n';
+        CAPTURE(lines);
+        const std::string key = line.substr(0, line.find('='));
+        CHECK_THAT(errors_of(lines), Catch::StartsWith("zoo.cfg:4: error: " + key + " has no eff"));
+        CHECK(errors_of(lines + completed_by).empty());
+    }
+}
+
+TEST_CASE("protection: settings that promise nothing may stay unused", "[protection]") {
+    const std::string lines = GENERATE(
+        "ssl.keyStore.location=/k\nssl.trustStore.location=/t",
+        "ssl.quorum.hostnameVerification=false",
+        "ssl.quorum.crl=true",
+        "etcd.clientAuth=need",
+        "ssl.authProvider=x509"
+    );
+    CHECK(parse_line(lines).usable());
+}
+
+TEST_CASE("protection: a Java class that checks certificates is refused", "[protection]") {
+    CHECK_FALSE(parse_line("ssl.authProvider=own").usable());
+    CHECK_FALSE(parse_line("ssl.context.supplier.class=a.B").usable());
+    CHECK_FALSE(parse_line("ssl.quorum.context.supplier.class=a.B").usable());
+}
+
 } // namespace
 
 } // namespace protection_test

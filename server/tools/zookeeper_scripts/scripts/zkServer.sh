@@ -45,9 +45,10 @@ for flag in ${SERVER_JVMFLAGS:-} ${JVMFLAGS:-}; do
         ;;
     esac
 done
-if is_service && [ ${#server_flags[@]} -gt 0 ]; then
-    echo "These flags in SERVER_JVMFLAGS or JVMFLAGS do not reach the service: ${server_flags[*]%%=*}." \
-        "Write the settings that you need into $ZOOCFG, without the prefixes \"-D\" and \"zookeeper.\"" >&2
+# The server names the flags in these variables that it has not received, and refuses to start without one that restricts access.
+export SERVER_JVMFLAGS JVMFLAGS
+if is_service && [[ ${1:-} =~ ^(re)?start$ ]]; then
+    server_flags=()
 fi
 
 # Prints the id of the server's process, if it runs.
@@ -82,13 +83,16 @@ launch() {
     fi
 }
 
-# Ends the script if the server would serve an empty tree to the clients of the ZooKeeper that ran on this machine.
+# Ends the script if the server would lack a protection, or serve an empty tree to the clients of the ZooKeeper that ran on this machine.
 check_start() {
+    local report
     if [ -n "$unlinked_configuration" ] && ! { is_service && systemctl --quiet is-enabled conclave; }; then
         echo "/etc/zookeeper/conf/zoo.cfg is missing, but ZooKeeper has left $unlinked_configuration." \
             "Link its directory to /etc/zookeeper/conf, or name the file to use: $0 start $service_configuration" >&2
-    elif ! "$server" --check "$ZOOCFG" "${server_flags[@]}" 2>&1 >/dev/null | grep 'error: .* holds data of ' >&2; then
-        return 0
+    else
+        report=$("$server" --check "$ZOOCFG" "${server_flags[@]}" 2>&1 >/dev/null)
+        ! is_service || grep 'warning: the environment variable ' <<<"$report" >&2
+        grep -E 'error: .* (holds data of |has no effect)' <<<"$report" >&2 || return 0
     fi
     echo "Starting zookeeper ... FAILED TO START"
     exit 1
