@@ -37,6 +37,7 @@ std::string system_authorities() {
 struct tls_side {
     std::string prefix; ///< of most flags
     std::string name;   ///< begins the other flags; the folder of a self-signed certificate
+    std::vector<std::string> url_flags;
 
     [[nodiscard]] std::string flag(std::string_view rest) const {
         return prefix + std::string{rest};
@@ -49,11 +50,11 @@ struct tls_side {
 };
 
 tls_side side_of_clients() {
-    return {"", "client"};
+    return {"", "client", {"listen-client-urls", "listen-client-http-urls"}};
 }
 
 tls_side side_of_members() {
-    return {"peer-", "peer"};
+    return {"peer-", "peer", {"listen-peer-urls"}};
 }
 
 std::vector<std::string> protocols_of(const given_flags& flags) {
@@ -116,17 +117,43 @@ tls::certificate_conditions conditions_of(const given_flags& flags, const tls_si
         flags.text(side.name + "-crl-file")};
 }
 
-/// It does not refuse the start, because etcd starts too.
-void warn_of_unused_conditions(const given_flags& flags, const tls_side& side) {
-    for (const char* each : {"-cert-allowed-cn", "-cert-allowed-hostname", "-crl-file"}) {
-        if (flags.has(side.name + each)) {
-            log(log_level::warning,
-                "{} does not protect this member, because a {} can connect without a certificate; "
-                "listen only on https URLs, and set --{}",
-                flags.origin(side.name + each),
-                side.name,
-                side.flag("trusted-ca-file"));
+/// A listener for this machine alone is a deliberate exception, such as for probes.
+bool is_local(const url& listener) {
+    const std::string& host = listener.at.host;
+    return !listener.socket_path.empty() || host.starts_with("127.") || host == "::1" ||
+           host == "localhost";
+}
+
+/// Upstream etcd starts with these flags even if connections can avoid them.
+void refuse_idle_flags(const given_flags& flags, const tls_side& side, tls::client_auth asks) {
+    bool has_tls = false;
+    bool has_open_plaintext = false;
+    for (const std::string& flag : side.url_flags) {
+        for (const url& each : flags.urls(flag, {})) {
+            has_tls |= each.is_secure;
+            has_open_plaintext |= !each.is_secure && !is_local(each);
         }
+    }
+    const auto refuse = [&](const std::string& flag) {
+        refuse_start(
+            "{} does not protect this member, because a {} can connect without a certificate; use "
+            "https in --{} and set --{}, or remove the flag",
+            flags.origin(flag),
+            side.name,
+            side.url_flags.front(),
+            side.flag("trusted-ca-file")
+        );
+    };
+    const bool all_need_certificates =
+        has_tls && asks == tls::client_auth::need && !has_open_plaintext;
+    for (const char* each : {"-cert-allowed-cn", "-cert-allowed-hostname", "-crl-file"}) {
+        if (flags.has(side.name + each) && !all_need_certificates) {
+            refuse(side.name + each);
+        }
+    }
+    // An http URL beside an https URL is how clients move to TLS.
+    if (flags.is_on(side.flag("client-cert-auth")) && !has_tls && has_open_plaintext) {
+        refuse(side.flag("client-cert-auth"));
     }
 }
 
@@ -272,6 +299,8 @@ void set_tls(const given_flags& flags, configuration::settings& into) {
     if (into.quorum_uses_tls) {
         set_member_tls(flags, into);
     }
+    refuse_idle_flags(flags, side_of_clients(), into.etcd.authentication);
+    refuse_idle_flags(flags, side_of_members(), into.quorum_tls.authentication);
 }
 
 void prepare_certificates(const given_flags& flags, configuration::settings& configured) {
@@ -287,14 +316,6 @@ void prepare_certificates(const given_flags& flags, configuration::settings& con
         prepare_member_keys(flags, configured);
     } else if (flags.has("peer-cert-file") || flags.is_on("peer-auto-tls")) {
         prepare_optional_member_keys(flags, configured);
-    }
-    if (configured.etcd.authentication != tls::client_auth::need ||
-        !configured.etcd.listeners.empty()) {
-        warn_of_unused_conditions(flags, side_of_clients());
-    }
-    if (configured.quorum_tls.authentication != tls::client_auth::need ||
-        !configured.named.plain_peer_listeners.empty()) {
-        warn_of_unused_conditions(flags, side_of_members());
     }
 }
 

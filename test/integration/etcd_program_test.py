@@ -202,10 +202,22 @@ class Tls(MemberCase):
             member.start().get(b"key")
         member.await_log("certificate revoked")
 
-    def test_flags_for_certificates_give_a_warning_if_they_cannot_work(self):
-        member = self.secure({"client-cert-allowed-hostname": "a", "peer-crl-file": "b", "peer-cert-file": "missing"})
-        self.assert_says(member.start().log(), "--client-cert-allowed-hostname does not protect",
-                         "--peer-crl-file does not protect", "cannot dial peer URLs with https")
+    def test_a_flag_that_connections_could_avoid_is_refused(self):
+        member = self.secure({"peer-cert-file": "missing"})
+        usual, trusted = dict(member.flags), {"trusted-ca-file": self.authority.certificate}
+        plain = f"http://0.0.0.0:{free_port()}"
+        for flag, value, others in (
+                ("client-cert-allowed-hostname", "a", {}), ("peer-crl-file", "b", {}),
+                ("client-cert-allowed-cn", "a", {**trusted, "listen-client-http-urls": plain}),
+                ("client-cert-auth", "true", {**trusted, "listen-client-urls": plain}),
+                ("peer-client-cert-auth", "true", {"listen-peer-urls": plain})):
+            with self.subTest(flag):
+                member.flags = {**usual, flag: value, **others}
+                self.assert_refused(member, 1, f"--{flag} does not protect")
+        member.flags = {**usual, "client-cert-allowed-cn": "server", **trusted,
+                        "listen-client-http-urls": f"http://{LOOPBACK}:{free_port()}"}
+        member.trust(self.authority, self.stem)
+        self.assertIn("cannot dial peer URLs with https", member.start().log())
 
     def test_an_http_url_is_plain_beside_an_https_one(self):
         member, plain = self.secure({}), f"http://{LOOPBACK}:{free_port()}"
