@@ -73,8 +73,10 @@ merge() {
     [[ ! ${ZOO_SERVERS:-} =~ \;[^[:space:]]*: ]] || replaced+=$'\nclientPortAddress='
     if [[ $replaced == *$'\nsecureClientPort='* ]]; then
         defaults+=$'\nsecureClientPortAddress=*'
+        [[ -n ${ZOO_SERVERS:-} || $replaced == *$'\nclientPort='* ]] || replaced+=$'\nclientPortAddress='
         [ -z "${ZOO_SERVERS:-}" ] || replaced+=$'\nclientPort='
     fi
+    [[ $replaced != *$'\netcd.secureClientPort='* ]] || replaced+=$'\netcd.clientPort='
     if [[ $replaced =~ $'\n'(zookeeper\.)?(secureClientPort|clientPortAddress|enforce\.auth|sessionRequire) ]]; then
         replaced+=$'\netcd.clientPortAddress='
     fi
@@ -103,15 +105,19 @@ store_id() {
     echo "$ZOO_MY_ID" >"$data/myid" || refuse "ZOO_MY_ID cannot be stored; let user $EUID write to $data"
 }
 
+refuse_bitnami() {
+    local name
+    for name in $(given "${of_bitnami[@]}"); do
+        [[ ${!name,,} =~ ^(no|false)$ ]] || refuse "this image does not take Bitnami's $name; $1"
+    done
+}
+
 # Ignoring these would leave a server without its login or TLS.
 check_foreign_settings() {
-    local name names
+    local names
     names=$(given "${directories[@]}")
     [ -z "$names" ] || refuse "this image does not take ${names% }; mount the data at $volume, and a configuration at $file"
-    for name in $(given "${of_bitnami[@]}"); do
-        [[ ${!name,,} =~ ^(no|false)$ ]] ||
-            refuse "this image does not take Bitnami's $name; use ZOO_MY_ID, and settings in ZOO_CFG_EXTRA"
-    done
+    refuse_bitnami "use ZOO_MY_ID, and settings in ZOO_CFG_EXTRA"
     [[ ! "${JVMFLAGS:-} ${SERVER_JVMFLAGS:-}" =~ -D((zookeeper\.|jute\.|java\.security\.auth)[^=\ ]*) ]] ||
         refuse "this image does not take ${BASH_REMATCH[1]} from the flags for Java; move it into ZOO_CFG_EXTRA, without -D"
     [ ! -e /conf/zoo.cfg ] ||
@@ -172,6 +178,10 @@ if [[ " $* " == *" $file "* ]] && cmp -s "$file" "$original"; then
         done
     fi
 else
+    if [ -f "$operand" ]; then
+        refuse_bitnami "write the settings into $operand, and remove the variable"
+        [ -z "${ZOO_CFG_EXTRA:-}" ] || refuse "ZOO_CFG_EXTRA has no effect with your own $operand; move its settings into that file"
+    fi
     warn_of "the image's own $file is not in use" "${settings[@]}" "${directories[@]}" "${of_bitnami[@]}"
 fi
 warn_of "there is no Java" JVMFLAGS SERVER_JVMFLAGS

@@ -49,6 +49,20 @@ class EntrypointTest(testbed.TestCase):
             self.assertEqual(self.enter(ZOO_ENABLE_AUTH="no").returncode, 0)
             self.run_server()
 
+    def test_a_protection_is_refused_if_a_mounted_file_would_hide_it(self):
+        self.file.write_text(f"dataDir={self.volume}\n")
+        self.assertEqual(self.enter(ZOO_TICK_TIME="1000", ZOO_ENABLE_AUTH="no").returncode, 0)
+        for name, value in {"ZOO_CFG_EXTRA": "enforce.auth.schemes=digest", "ZOO_ENABLE_AUTH": "yes"}.items():
+            self.assertRegex(self.enter(**{name: value}).stderr, f"cannot start: .*{name}")
+
+    def test_a_tls_port_leaves_open_only_a_plaintext_port_that_is_named(self):
+        for extra, line, is_kept in (("secureClientPort=2281", "clientPortAddress=*", False),
+                                     ("secureClientPort=2281 clientPort=2181", "clientPortAddress=*", True),
+                                     ("etcd.secureClientPort=2381", "etcd.clientPort=2379", False),
+                                     ("etcd.secureClientPort=2381 etcd.clientPort=2379", "etcd.clientPort=2379", True)):
+            lines = self.enter(ZOO_CFG_EXTRA=extra).stdout.splitlines()
+            self.assertEqual((extra.split()[0] in lines, line in lines), (True, is_kept), extra)
+
     def test_the_data_of_zookeeper_may_stay_after_the_import(self):
         (self.volume / "version-2").mkdir()
         self.assertIn("holds data of ZooKeeper", self.enter().stderr)

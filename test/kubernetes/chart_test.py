@@ -101,6 +101,8 @@ class ChartTest(unittest.TestCase):
             ({"zookeeper": {"enabled": False}, "etcd": {"enabled": False}}, "no client could connect"),
             ({"tls": {"clients": {"requireCertificate": True}}}, "protects nothing"),
             ({"etcd": {"enabled": False}, "logins": {"etcd": "root"}}, "protects nothing"),
+            ({"networkPolicy": {"clients": [{"podSelector": {}}]}}, "protects nothing"),
+            ({"service": {"type": "NodePort", "loadBalancerSourceRanges": ["192.0.2.0/24"]}}, "protects nothing"),
             ({"backup": {"enabled": True}, "admin": {"remote": False}}, "admin.remote"),
             ({"backup": {"upload": {"args": ["a"]}}}, "needs an image"),
             ({"restore": {"claim": "old"}, "hooks": False}, "would start empty"),

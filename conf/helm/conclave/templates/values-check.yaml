@@ -28,6 +28,14 @@
 {{- fail "tls.clients.requireCertificate protects nothing without TLS. Set tls.clients.secret or tls.clients.issuer." }}
 {{- end }}
 
+{{- if and (or .Values.networkPolicy.clients .Values.networkPolicy.metrics) (not .Values.networkPolicy.enabled) }}
+{{- fail "networkPolicy.clients or networkPolicy.metrics protects nothing without networkPolicy.enabled=true. Set it, or remove the lists." }}
+{{- end }}
+
+{{- if and .Values.service.loadBalancerSourceRanges (ne .Values.service.type "LoadBalancer") }}
+{{- fail "service.loadBalancerSourceRanges protects nothing without service.type=LoadBalancer. Use networkPolicy.clients instead." }}
+{{- end }}
+
 {{- if and .Values.backup.enabled (not .Values.admin.remote) }}
 {{- fail "backup.enabled needs admin.remote=true, because the backup runs in another pod." }}
 {{- end }}
