@@ -184,7 +184,7 @@ std::string to_string(const ensemble_server& server) {
 }
 
 result<server_id, std::string> parse_server_id(std::string_view text) {
-    const auto id = parse_integer(text, server_id_min, server_id_max);
+    const auto id = parse_integer(text, server_id_min, server_id::no_server - 1);
     if (!id) {
         return unexpected{fmt::format("not a valid server id: {}", id.error())};
     }

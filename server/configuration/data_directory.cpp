@@ -45,19 +45,19 @@ void read_my_id(const std::string& path, draft& into, report& out) {
     if (line == "-1" && into.values.members.servers.empty()) {
         return; // ZooKeeper's mark for a server without an id
     }
-    const auto id = parse_server_id(line);
+    const auto id = parse_integer(line, server_id_min, server_id_max);
     if (!id) {
         out.error(
             {path, 1},
             fmt::format(
-                "{}; write the number of this server, the N of its server.N line, or remove the "
-                "file if the server is standalone",
+                "not a valid server id: {}; write the number of this server, the N of its server.N "
+                "line, or remove the file if the server is standalone",
                 id.error()
             )
         );
         return;
     }
-    into.my_id = *id;
+    into.my_id = server_id{static_cast<std::uint32_t>(*id)};
 }
 
 void check_existence(

@@ -33,7 +33,17 @@ void check_servers(
                 )
             );
         }
-        if (options.extended_types_enabled && id.value > server_id_max_with_ttl) {
+        if (id.value > server_id_max) {
+            out.error(
+                at,
+                fmt::format(
+                    "server.{}: the highest id is {}; give the servers lower ids in these lines "
+                    "and in myid. For a move from ZooKeeper, conclaved convert does that",
+                    id.value,
+                    server_id_max
+                )
+            );
+        } else if (options.extended_types_enabled && id.value > server_id_max_with_ttl) {
             out.error(
                 at,
                 fmt::format(
@@ -85,7 +95,9 @@ void check_groups(const ensemble& members, const origins& from, report& out) {
 void check_weights(const ensemble& members, const origins& from, report& out) {
     for (const auto& [id, weight] : members.weights) {
         const place& at = line_of(from, "weight", id.value);
-        if (!members.servers.contains(id)) {
+        if (id.value > server_id_max) {
+            out.error(at, fmt::format("weight.{}: the highest id is {}", id.value, server_id_max));
+        } else if (!members.servers.contains(id)) {
             out.warn(at, fmt::format("weight.{0} has no effect: there is no server.{0}", id.value));
         } else if (members.groups.empty()) {
             out.warn(at, fmt::format("weight.{} has no effect without group lines", id.value));

@@ -71,14 +71,14 @@ struct server_list {
 /// The lowest id that `parse_server_id` accepts.
 inline constexpr std::uint32_t server_id_min = 0;
 
-/// The highest id that `parse_server_id` accepts. The id is one byte of each session id.
+/// The highest id of a Conclave server. The id is one byte of each session id.
 inline constexpr std::uint32_t server_id_max = 255;
 
 /// The highest id if `extendedTypesEnabled` is set: in ephemeral owners, the byte 255 then marks
 /// TTL nodes instead of sessions.
 inline constexpr std::uint32_t server_id_max_with_ttl = 254;
 
-/// Reads the id after `server.` or `weight.`: `server_id_min` to `server_id_max`.
+/// Reads the id after `server.` or `weight.`. ZooKeeper's ids may exceed `server_id_max`.
 [[nodiscard]] result<server_id, std::string> parse_server_id(std::string_view text);
 
 /// Reads the value of a `server.N` line. The error describes what is invalid.

@@ -110,7 +110,7 @@ std::optional<server_list> named_members_in(std::string_view lines) {
         }
     }
     for (const auto& [id, line] : found.servers) {
-        if (!etcd::identity_in(line)) {
+        if (id.value > server_id_max || !etcd::identity_in(line)) {
             return std::nullopt;
         }
     }

@@ -1,4 +1,5 @@
 #include "server/configuration/data_directory.hpp"
+#include "server/configuration/load.hpp"
 #include "server/daemon/import_check.hpp"
 #include "server/daemon/old_data.hpp"
 #include "server/disk/log/posix_file_system.hpp"
@@ -33,8 +34,20 @@ struct import_order {
     bool is_snapshot_only = false;
 };
 
+/// ZooKeeper's file need not suit this server, because only its directories matter.
+std::optional<maintenance::data_place> find_source(const import_order& order) {
+    if (order.source_log.empty() && std::filesystem::is_regular_file(order.source) &&
+        !maintenance::is_zookeeper_snapshot(order.source)) {
+        const configuration::settings old = configuration::load(order.source).values;
+        if (!old.configuration_file.empty() && !old.data_directory.empty()) {
+            return maintenance::data_place{old.data_directory, old.log_directory};
+        }
+    }
+    return find_place(order.source, order.source_log);
+}
+
 int import_from_zookeeper(const import_order& order) {
-    const auto from = find_place(order.source, order.source_log);
+    const auto from = find_source(order);
     if (!from) {
         return exit_bad_usage;
     }

@@ -55,6 +55,7 @@ class Host:
         self.file, self.data = self.directory / "etc/conclave.cfg", self.directory / "conclave"
         self.directory.mkdir()
         self.address = (machine.address, 2181)
+        self.old_id = number
         self.old = self.new = None
 
     def spawn(self, name, *words):
@@ -68,19 +69,19 @@ class Host:
     def log(self, name):
         return (self.directory / name).read_text(encoding="utf-8", errors="replace")[-4000:]
 
-    def start_zookeeper(self, settings, *flags):
+    def start_zookeeper(self, settings, *flags, arguments=("zoo.cfg",), variables=()):
         settings = {"dataDir": self.directory / "zookeeper", "admin.enableServer": "false", **settings}
         data = self.directory / settings["dataDir"]
         data.mkdir(parents=True)
         if any(key.startswith("server.") for key in settings):
-            (data / "myid").write_text(f"{self.number}\n")
+            (data / "myid").write_text(f"{self.old_id}\n")
         (self.directory / "zoo.cfg").write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
         (self.directory / "log4j.properties").write_text(servers.LOG4J)
         class_path = os.environ.get("ZOOKEEPER_CLASS_PATH", f"{servers.java_class_path(str(self.directory))}:{TLS_JARS}")
-        self.old = self.spawn("zookeeper.log", "java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
-                              "-Dzookeeper.preAllocSize=64", *flags, "-cp", class_path,
-                              "org.apache.zookeeper.server.quorum.QuorumPeerMain", "zoo.cfg")
-        Path(self.test.scratch, f"pid-{self.name}").write_text(str(self.old.pid))
+        self.old = self.spawn("zookeeper.log", "env", *variables, "java", "-Xmx256m", "-XX:+UseSerialGC",
+                              "-XX:TieredStopAtLevel=1", "-Dzookeeper.preAllocSize=64", *flags, "-cp", class_path,
+                              "org.apache.zookeeper.server.quorum.QuorumPeerMain", *arguments)
+        Path(self.test.scratch, f"pid-zk{self.old_id}").write_text(str(self.old.pid))
 
     def run(self, *words):
         done = subprocess.run(self.machine.command(*map(str, words)), stdout=subprocess.PIPE, stderr=subprocess.STDOUT,

@@ -142,6 +142,35 @@ class Standalone(InstallationCase):
                          "holds data of a server already")
         self.assertEqual(host.file.read_text(), written)
 
+    def test_flags_count_wherever_java_has_read_them_also_without_a_file(self):
+        host, = make_hosts(self, 1)
+        options = self.write("jvm.options", "# no login yet\n-Dzookeeper.enforce.auth.schemes=digest\n")
+        host.start_zookeeper({}, f"@{options}", "-Dzookeeper.admin.enableServer=false", arguments=("2181", "zookeeper"),
+                             variables=["JAVA_TOOL_OPTIONS=-Xss1m\n'-Djute.maxbuffer=4000000'"])
+        host.await_zookeeper()
+        hidden = options.rename(options.with_suffix(".hidden"))
+        self.assert_says(host.convert(code=1), f"problem: cannot read {options}")
+        hidden.rename(options)
+        self.assert_says(host.convert(), "note: enforce.auth.enabled=false keeps the present behavior")
+        self.assert_says(host.file.read_text(), "enforce.auth.schemes=digest", "jute.maxbuffer=4000000", "maxClientCnxns=0")
+        self.move([host])
+
+    def test_the_tls_versions_are_those_that_zookeeper_accepts(self):
+        host, = make_hosts(self, 1)
+        authority = Authority(Path(self.scratch, "keys"))
+        key = authority.issue("server")
+        host.start_zookeeper({"clientPort": 2181, "secureClientPort": 2281, "serverCnxnFactory": NETTY, "ssl.protocol": "TLSv1.2",
+                              **stores("ssl.", key + ".p12", authority.trust_p12)})
+        host.await_zookeeper()
+        self.assertEqual(self.shell(host, "-s", LOOPBACK, "create", "/first")[0], 0)
+        accepted = ",".join(f"TLSv1.{minor}" for minor in (2, 3) if "BEGIN CERTIFICATE" in host.run(
+            "bash", "-c", f"openssl s_client -tls1_{minor} -connect {LOOPBACK}:2281 </dev/null")[1])
+        line = f"ssl.enabledProtocols={accepted}"
+        self.assert_says(host.convert(), f"note: {line} keeps")
+        self.assertNotIn("problem", host.run(testbed.PROGRAM, "follow", "--check", host.file)[1])
+        host.file.write_text(host.file.read_text().replace(line, "").replace("protocol=TLSv1.2", "protocol=TLSv1.3"))
+        self.assert_says(host.run(testbed.PROGRAM, "follow", "--check", host.file)[1], f"problem: .*Add {line} ")
+
     def test_the_check_names_the_setting_for_each_port_that_would_lose_clients(self):
         host, = make_hosts(self, 1)
         authority = Authority(Path(self.scratch, "keys"))
@@ -232,6 +261,29 @@ class Ensembles(InstallationCase):
         for each in voters:
             each.await_ready()
         self.assert_says(switch(voters, "--check"), r"note: the switch stops ZooKeeper server 3 \(zk3, observer\)")
+
+    def test_ids_above_255_are_renumbered_and_zookeeper_can_return(self):
+        lines = {f"server.{1022 + number}": f"zk{number}:2888:3888" for number in (1, 2, 3)}
+        for each in self.hosts:
+            each.old_id = 1022 + each.number
+            each.start_zookeeper({**TIMES, **lines, f"server.{each.old_id}": "0.0.0.0:2888:3888", "clientPort": 2181})
+        for each in self.hosts:
+            each.await_zookeeper()
+        for each in self.hosts:
+            self.assert_says(each.convert(), "note: .*1023 becomes 1, 1024 becomes 2, 1025 becomes 3")
+        first = self.hosts[0]
+        written = first.file.read_text()
+        first.file.write_text(written.replace("zk3:2888:3888", "zk3:2889:3888"))
+        self.assert_says(first.run(testbed.PROGRAM, "follow", "--check", first.file)[1], "problem: .*write server.3=zk3:2888")
+        first.file.write_text(written)
+        self.move(self.hosts)
+        for each in self.hosts:
+            each.new.terminate()
+            each.new.wait()
+        old_file = first.directory / "zoo.cfg"
+        for command in (["switch-back", first.file, old_file], ["import", old_file, Path(self.scratch, "imported")]):
+            code, text = first.run(testbed.PROGRAM, *command)
+            self.assertEqual(code, 0, text)
 
     def start_realm(self):
         realm = realms.Realm(self.scratch)

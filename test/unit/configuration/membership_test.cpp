@@ -99,12 +99,15 @@ TEST_CASE("membership: a port for TLS may follow the client port", "[membership]
     CHECK(secure_only->secure_client == endpoint{"", 2281});
 }
 
-TEST_CASE("membership: the id of a server is 0 to 255", "[membership]") {
+TEST_CASE(
+    "membership: an id of ZooKeeper is read even if this server cannot have it", "[membership]"
+) {
     CHECK(*parse_server_id("1") == server_id{1});
     CHECK(*parse_server_id("255") == server_id{255});
     CHECK(*parse_server_id("0") == server_id{0});
     CHECK_FALSE(parse_server_id("-1"));
-    CHECK_FALSE(parse_server_id("256"));
+    CHECK(*parse_server_id("1001") == server_id{1001});
+    CHECK_FALSE(parse_server_id("4294967295"));
     CHECK_FALSE(parse_server_id("one"));
 }
 

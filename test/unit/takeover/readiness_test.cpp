@@ -1,5 +1,6 @@
 #include "server/tools/from_zookeeper/takeover/census.hpp"
 #include "server/tools/from_zookeeper/takeover/old_members.hpp"
+#include "server/tools/from_zookeeper/takeover/renumbering.hpp"
 
 #include <catch2/catch.hpp>
 #include <fmt/format.h>
@@ -86,6 +87,28 @@ TEST_CASE("readiness: a hard quota gets a note unless the new server enforces it
     CHECK_THAT(counted.review(server).notes.front(), Contains("enforceQuota=true"));
     server.enforces_quotas = true;
     CHECK(counted.review(server).notes.empty());
+}
+
+TEST_CASE("readiness: ids that are too high get free ones and are recognized by address") {
+    const server_list old = *parse_members(
+        "server.1=127.0.0.1:1:9\nserver.256=127.0.0.2:1:9:observer\nserver.1001=127.0.0.3:1:9\n"
+        "server.1002=127.0.0.4:1:9\ngroup.1=1:1001:1002\nweight.1002=2",
+        "0.0.0.0"
+    );
+    const renumbering chosen{old};
+    server_list replacement = chosen(old);
+    CHECK(
+        members_text(replacement) ==
+        "server.1=127.0.0.1:1:9:participant\nserver.2=127.0.0.3:1:9:participant\n"
+        "server.3=127.0.0.4:1:9:participant\nserver.4=127.0.0.2:1:9:observer\n"
+        "group.1=1:2:3\nweight.3=2\n"
+    );
+    CHECK(is_replaced_in_place(renumbering{old, replacement}(old), replacement));
+    CHECK(renumbering{replacement, old}(replacement) == old);
+    replacement.servers.at(server_id{3}).addresses.front().host = "0.0.0.0";
+    CHECK(renumbering{old, replacement}.changes() == chosen.changes());
+    replacement.servers.at(server_id{3}).addresses.front().host = "127.0.0.5";
+    CHECK(renumbering{old, replacement}(server_id{1002}) == server_id{1002});
 }
 
 TEST_CASE("readiness: members on the same hosts must agree in all that a reconfig can change") {

@@ -5,6 +5,7 @@
 #include "server/configuration/properties.hpp"
 #include "server/configuration/resolve_sasl.hpp"
 #include "server/system/sockets/sockets.hpp"
+#include "server/tools/commands/takeover/implied_settings.hpp"
 #include "server/tools/commands/takeover/java_process.hpp"
 #include "server/tools/commands/takeover/key_review.hpp"
 #include "server/tools/from_zookeeper/takeover/control_socket.hpp"
@@ -132,6 +133,17 @@ private:
             found_.incomplete.insert(check::settings);
             found_.notes.push_back(std::move(warning));
         }
+        for (const std::string& each : old.unread_sources) {
+            found_.incomplete.insert(check::settings);
+            found_.notes.push_back(fmt::format(
+                "ZooKeeper's Java flags in {} were not compared with the new file, because they "
+                "cannot be read. Compare them yourself, or run conclaved follow --check as root",
+                text::without_controls(each)
+            ));
+        }
+        for (const implied_setting& each : implied_settings(old)) {
+            review_implied(each);
+        }
         for (const property& each : old.lines) {
             if (concerns_clients(each.key) && !is_name_of_flag(each.key)) {
                 review_setting(each, fmt::format("({}) has ", old.name()), " in its zoo.cfg");
@@ -151,6 +163,28 @@ private:
             );
         }
         review_other_ports(old);
+    }
+
+    void review_implied(const implied_setting& needed) {
+        const auto& [key, value, reason] = needed;
+        if (value.empty()) {
+            found_.incomplete.insert(check::settings);
+            found_.notes.push_back(
+                fmt::format("{}, and ZooKeeper did not answer a test; review {}", reason, key)
+            );
+        } else if (!(load_with(fmt::format("{}={}", key, value)) == unchanged_)) {
+            found_.object(
+                check::settings,
+                fmt::format(
+                    "{}, so the new server would admit other clients. Add {}={} to {}, or another "
+                    "value if the change is intended",
+                    reason,
+                    key,
+                    value,
+                    configured_.configuration_file
+                )
+            );
+        }
     }
 
     /// `review_listeners` checks the client ports.

@@ -4,7 +4,9 @@
 #include "server/configuration/known_keys.hpp"
 #include "server/configuration/resolve_sasl.hpp"
 #include "server/configuration/values.hpp"
+#include "server/tools/commands/takeover/implied_settings.hpp"
 #include "server/tools/from_zookeeper/takeover/old_members.hpp"
+#include "server/tools/from_zookeeper/takeover/renumbering.hpp"
 #include "server/tools/maintenance/refusal.hpp"
 
 #include <conclave/jaas_file.hpp>
@@ -73,7 +75,10 @@ public:
         : old_(old), order_(order), files_(files) {}
 
     conversion run() {
+        require_all_sources();
         take_settings();
+        add_implied_settings();
+        renumber_servers();
         set_directories();
         set_client_listeners();
         set_admin_endpoint();
@@ -110,6 +115,20 @@ private:
         return lower_case(old_.setting(key)) == "true";
     }
 
+    void require_all_sources() {
+        for (const std::string& each : old_.unread_sources) {
+            if (order_.waived.contains(each)) {
+                differs("the flags in {} are left out, as --waive allows", text::printable(each));
+            } else {
+                made_.problems.push_back(fmt::format(
+                    "cannot read {0}, from which Java has read ZooKeeper's flags. Run the command "
+                    "as root; or give the settings in it with -D, and add --waive {0}",
+                    text::without_controls(each)
+                ));
+            }
+        }
+    }
+
     /// Takes only what has an effect in ZooKeeper. A line with the prefix has none there.
     void take_settings() {
         for (const property& each : old_.flags) {
@@ -141,6 +160,50 @@ private:
         }
     }
 
+    void add_implied_settings() {
+        for (const auto& [key, value, reason] : implied_settings(old_)) {
+            if (order_.overrides.contains(key)) {
+                continue;
+            }
+            if (value.empty()) {
+                made_.problems.push_back(fmt::format(
+                    "{}, and ZooKeeper did not answer a test; add -D {}=VALUE", reason, key
+                ));
+            } else {
+                settings_[key] = value;
+                differs("{}={} keeps the present behavior, because {}", key, value, reason);
+            }
+        }
+    }
+
+    void renumber_servers() {
+        const takeover::renumbering new_ids{old_.members};
+        // Only a standalone server can keep an id that is too high, and it needs none.
+        if (old_.my_id && new_ids(*old_.my_id).value <= server_id_max) {
+            made_.my_id = new_ids(*old_.my_id);
+        }
+        std::vector<std::string> changes;
+        for (const auto& [from, to] : new_ids.changes()) {
+            for (const std::string prefix : {"server.", "weight."}) {
+                if (auto line = settings_.extract(prefix + to_string(from))) {
+                    settings_[prefix + to_string(to)] = std::move(line.mapped());
+                }
+            }
+            changes.push_back(fmt::format("{} becomes {}", from.value, to.value));
+        }
+        if (changes.empty()) {
+            return;
+        }
+        for (const auto& [group, ids] : new_ids(old_.members).groups) {
+            std::string& line = settings_[fmt::format("group.{}", group)];
+            line.clear();
+            for (const server_id id : ids) {
+                line += (line.empty() ? "" : ":") + to_string(id);
+            }
+        }
+        differs("the highest server id is {}, so {}", server_id_max, fmt::join(changes, ", "));
+    }
+
     void set_directories() {
         settings_["dataDir"] = order_.data_directory;
         if (settings_.erase("dataLogDir") != 0 &&
@@ -159,15 +222,6 @@ private:
         return found == listeners_.end() ? std::nullopt : std::optional{*found};
     }
 
-    [[nodiscard]] const ensemble_server* own_line() const {
-        const auto& servers = old_.members.servers;
-        const auto found = old_.my_id ? servers.find(*old_.my_id) : servers.end();
-        if (found == servers.end()) {
-            return servers.size() == 1 ? &servers.begin()->second : nullptr;
-        }
-        return &found->second;
-    }
-
     /// To Java, 0.0.0.0 means both address families, so only the open socket shows the address. A
     /// line without a client host lets the setting decide.
     void set_client_listeners() {
@@ -181,7 +235,7 @@ private:
             }
         }
         const ensemble_server none;
-        const ensemble_server& own = own_line() != nullptr ? *own_line() : none;
+        const ensemble_server& own = old_.own_line() != nullptr ? *old_.own_line() : none;
         plain_ = set_listener("clientPort", own.client);
         if (!set_listener("secureClientPort", own.secure_client) && !plain_) {
             made_.problems.push_back(fmt::format(
@@ -194,8 +248,7 @@ private:
 
     std::optional<endpoint>
     set_listener(const std::string& port_key, const std::optional<endpoint>& of_line) {
-        std::optional<endpoint> open =
-            listener_at(of_line ? std::to_string(of_line->port) : old_.setting(port_key));
+        std::optional<endpoint> open = old_.listener_for(port_key, of_line);
         settings_.erase(port_key + "Address");
         if (open && (!of_line || fence::is_wildcard(of_line->host))) {
             settings_[port_key + "Address"] = open->host;
@@ -518,7 +571,9 @@ convert(const zookeeper_process& old, const conversion_order& order, service_fil
 std::string to_file_text(const conversion& made, const zookeeper_process& old) {
     std::string text = fmt::format(
         "# Written by conclaved convert from {}.\n",
-        text::without_controls(old.absolute(old.configuration_file).string())
+        old.configuration_file.empty()
+            ? "the arguments of ZooKeeper"
+            : text::without_controls(old.absolute(old.configuration_file).string())
     );
     std::string of_takeover = "\n# Remove the rest of this file when the move is final.\n";
     for (const auto& [key, value] : made.settings) {

@@ -17,6 +17,7 @@ struct conversion_order {
 
 struct conversion {
     std::map<std::string, std::string> settings;
+    std::optional<server_id> my_id;
     std::vector<std::string> differences; ///< sentences that contain no secret
     std::vector<std::string> problems;    ///< with any of these, nothing may be written
 };

@@ -1,6 +1,7 @@
 #include "server/tools/commands/takeover/java_process.hpp"
 
 #include "server/configuration/data_directory.hpp"
+#include "server/configuration/java_options.hpp"
 #include "server/configuration/known_keys.hpp"
 #include "server/tools/preflight/process.hpp"
 
@@ -78,16 +79,41 @@ void add_flag(zookeeper_process& to, std::string_view word) {
     }
 }
 
-void add_flags_of_variable(
-    zookeeper_process& to, const word_list& variables, std::string_view prefix
-) {
-    for (const std::string_view each : variables) {
-        if (each.starts_with(prefix)) {
-            for (const std::string_view word : text::split(each.substr(prefix.size()), ' ')) {
-                add_flag(to, word);
-            }
-        }
+word_list options_in(const word_list& variables, std::string_view prefix) {
+    const auto found =
+        std::ranges::find_if(variables, [prefix](auto& each) { return each.starts_with(prefix); });
+    return found == variables.end()
+               ? word_list{}
+               : configuration::split_java_options(found->substr(prefix.size()));
+}
+
+/// Returns the arguments of ZooKeeper's main class; none if the process runs another program.
+word_list read_flags(zookeeper_process& into, const word_list& command) {
+    const auto environment = preflight::strings_of(into.id, "environ");
+    const word_list variables = environment.value_or(word_list{});
+    configuration::java_options options{[&into](const fs::path& file) {
+        return into.reach(file);
+    }};
+    // Java reads them in this order, and the last value of a flag counts.
+    options.add_options(options_in(variables, "JAVA_TOOL_OPTIONS="));
+    options.add_arguments(options_in(variables, "JDK_JAVA_OPTIONS="));
+    options.add_arguments(command);
+    const auto main_class = std::ranges::find_if(options.words, is_server_class);
+    if (main_class == options.words.end()) {
+        return {};
     }
+    word_list arguments{main_class + 1, options.words.end()};
+    options.words.erase(main_class, options.words.end());
+    options.add_options(options_in(variables, "_JAVA_OPTIONS="));
+    for (const std::string& each : options.words) {
+        add_flag(into, each);
+    }
+    into.option_files = options.files;
+    into.unread_sources = options.unread_files;
+    if (!environment) {
+        into.unread_sources.push_back(preflight::proc_path(into.id, "environ"));
+    }
+    return arguments;
 }
 
 bool add_lines(zookeeper_process& to, const std::string& file) {
@@ -99,7 +125,18 @@ bool add_lines(zookeeper_process& to, const std::string& file) {
     return content.has_value();
 }
 
-void read_files(zookeeper_process& into) {
+/// Reads the form `PORT DATADIR [TICKTIME] [MAXCNXNS]`, which limits no connections by default.
+void read_arguments(zookeeper_process& into, const word_list& arguments) {
+    constexpr const char* keys[] = {"clientPort", "dataDir", "tickTime", "maxClientCnxns"};
+    into.is_file_readable = true;
+    into.lines.push_back({"maxClientCnxns", "0"});
+    for (std::size_t index = 0; index < std::min(arguments.size(), std::size(keys)); ++index) {
+        into.lines.push_back({keys[index], arguments[index]});
+    }
+}
+
+void read_files(zookeeper_process& into, const std::string& file) {
+    into.configuration_file = file;
     into.is_file_readable = add_lines(into, into.configuration_file);
     if (const std::string dynamic = into.setting("dynamicConfigFile"); !dynamic.empty()) {
         into.is_file_readable = add_lines(into, dynamic);
@@ -187,28 +224,60 @@ std::vector<endpoint> zookeeper_process::listeners() const {
     return found;
 }
 
+const ensemble_server* zookeeper_process::own_line() const {
+    const auto& servers = members.servers;
+    const auto found = my_id ? servers.find(*my_id) : servers.end();
+    if (found == servers.end()) {
+        return servers.size() == 1 ? &servers.begin()->second : nullptr;
+    }
+    return &found->second;
+}
+
+std::optional<endpoint> zookeeper_process::listener_for(
+    std::string_view port_key, const std::optional<endpoint>& of_line
+) const {
+    const std::optional<std::uint16_t> port =
+        of_line ? of_line->port : text::to_number<std::uint16_t>(setting(port_key));
+    const std::vector<endpoint> all = listeners();
+    const auto found = std::ranges::find(all, port, &endpoint::port);
+    return found == all.end() ? std::nullopt : std::optional{*found};
+}
+
 std::string zookeeper_process::warning_about_edits() const {
     constexpr std::chrono::seconds precision{2};
-    auto read_at = preflight::start_of_threads(id);
-    std::error_code ignored; // A missing file has the earliest time.
-    // ZooKeeper rewrites the file itself, right after it has written a dynamic file.
-    if (const std::string dynamic = setting("dynamicConfigFile"); read_at && !dynamic.empty()) {
-        read_at = std::max(*read_at, fs::last_write_time(reach(dynamic), ignored));
+    const auto started_at = preflight::start_of_threads(id);
+    if (!started_at) {
+        return {};
     }
-    if (!read_at ||
-        fs::last_write_time(reach(configuration_file), ignored) <= *read_at + precision) {
+    const auto changed_at = [this](const std::string& file) {
+        std::error_code ignored;
+        return file.empty() ? fs::file_time_type::min() : fs::last_write_time(reach(file), ignored);
+    };
+    word_list edited;
+    // ZooKeeper rewrites the file itself, right after it has written a dynamic file.
+    if (changed_at(configuration_file) >
+        std::max(*started_at, changed_at(setting("dynamicConfigFile"))) + precision) {
+        edited.push_back(configuration_file);
+    }
+    std::ranges::copy_if(option_files, std::back_inserter(edited), [&](const std::string& each) {
+        return changed_at(each) > *started_at + precision;
+    });
+    if (edited.empty()) {
         return {};
     }
     return fmt::format(
-        "the file of ZooKeeper ({}) was changed after its start, so ZooKeeper may run with other "
-        "settings and protections than the new server will. Review that change, or restart "
-        "ZooKeeper first",
-        name()
+        "the file {} of ZooKeeper (process {}) was changed after its start, so ZooKeeper may run "
+        "with other settings and protections than the new server will. Review that change, or "
+        "restart ZooKeeper first",
+        text::without_controls(edited.front()),
+        id
     );
 }
 
 std::string zookeeper_process::name() const {
-    return fmt::format("process {} with {}", id, text::without_controls(configuration_file));
+    return configuration_file.empty()
+               ? fmt::format("process {}", id)
+               : fmt::format("process {} with {}", id, text::without_controls(configuration_file));
 }
 
 bool is_name_of_flag(std::string_view key) {
@@ -221,22 +290,23 @@ std::vector<zookeeper_process> find_zookeeper_processes() {
     std::vector<zookeeper_process> found;
     for (const pid_t id : preflight::visible_processes()) {
         const word_list command = preflight::strings_of(id, "cmdline").value_or(word_list{});
-        const auto main_class = std::ranges::find_if(command, is_server_class);
-        if (command.end() - main_class < 2) {
+        // The name of the class may itself be in an argument file.
+        const bool is_java = !command.empty() && fs::path{command.front()}.filename() == "java";
+        if (!is_java && std::ranges::none_of(command, is_server_class)) {
             continue;
         }
-        zookeeper_process& next = found.emplace_back();
+        zookeeper_process next;
         next.id = id;
-        next.configuration_file = main_class[1];
-        // Java reads them in this order, and the last value of a flag counts.
-        const word_list variables = preflight::strings_of(id, "environ").value_or(word_list{});
-        add_flags_of_variable(next, variables, "JAVA_TOOL_OPTIONS=");
-        add_flags_of_variable(next, variables, "JDK_JAVA_OPTIONS=");
-        std::for_each(command.begin(), main_class, [&next](const auto& each) {
-            add_flag(next, each);
-        });
-        add_flags_of_variable(next, variables, "_JAVA_OPTIONS=");
-        read_files(next);
+        const word_list arguments = read_flags(next, command);
+        if (arguments.empty()) {
+            continue;
+        }
+        if (arguments.size() > 1 && text::to_number<std::uint16_t>(arguments.front())) {
+            read_arguments(next, arguments);
+        } else {
+            read_files(next, arguments.front());
+        }
+        found.push_back(std::move(next));
     }
     return found;
 }

@@ -14,12 +14,15 @@ namespace conclave {
 
 struct zookeeper_process {
     pid_t id = 0;
-    std::string configuration_file; ///< as its command line names it
+    std::string configuration_file; ///< as its command line names it; empty if that has a port
     bool is_file_readable = false;
     std::vector<property> lines; ///< of that file, and then of the dynamic file
     /// The options -D that concern ZooKeeper, also from Java's variables.
     std::vector<property> flags;
     std::vector<std::string> ignored_flags; ///< of settings that ZooKeeper reads only from its file
+    std::vector<std::string> option_files;  ///< from which Java has read flags
+    /// Files from which Java has read flags, but which this process cannot read.
+    std::vector<std::string> unread_sources;
     server_list members;
     std::optional<server_id> my_id;
 
@@ -40,7 +43,15 @@ struct zookeeper_process {
     /// network of its own. Without the right to see its descriptors, the configured ports decide.
     [[nodiscard]] std::vector<endpoint> listeners() const;
 
-    /// Returns a warning if its file may not hold the settings that it runs with, or an empty text.
+    /// Returns its own server line, or the only one; else null.
+    [[nodiscard]] const ensemble_server* own_line() const;
+
+    /// Returns the listener for the port in its server line, or else for that of the setting.
+    [[nodiscard]] std::optional<endpoint>
+    listener_for(std::string_view port_key, const std::optional<endpoint>& of_line) const;
+
+    /// Returns a warning if its files may not hold the settings that it runs with, or an empty
+    /// text.
     [[nodiscard]] std::string warning_about_edits() const;
 
     /// Returns "process 7 with /etc/zookeeper/conf/zoo.cfg".

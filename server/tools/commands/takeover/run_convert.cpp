@@ -137,8 +137,8 @@ int write_configuration(const convert_arguments& given) {
         if (const auto log = made.settings.find("dataLogDir"); log != made.settings.end()) {
             files.make_folder(log->second);
         }
-        if (old.my_id) {
-            files.write(fs::path{order.data_directory} / "myid", to_string(*old.my_id) + '\n');
+        if (made.my_id) {
+            files.write(fs::path{order.data_directory} / "myid", to_string(*made.my_id) + '\n');
         }
         files.write_all();
         files.write(written, to_file_text(made, old));

@@ -28,7 +28,7 @@ bool is_file(const std::string& path) {
 }
 
 takeover::credentials credentials_of(const configuration::settings& configured) {
-    constexpr std::uint64_t id_range = 1'000'000'000;
+    constexpr std::uint64_t id_range = std::uint64_t{server_id::no_server} + 1;
     takeover::credentials made;
     made.observer_id =
         static_cast<std::int64_t>(id_range + maintenance::founding::draw_number() % id_range);

@@ -176,8 +176,16 @@ void follower::on(const event::members& what, instant at) {
     proof_.on_members(what.list, at);
     member_watches_.clear();
     member_watches_ = watch_members(what.list, settings_.source, hints_, inbox_);
-    is_in_place_ = settings_.server && is_replaced_in_place(what.list, settings_.server->members);
-    hints_.shares_hosts = settings_.server && share_a_server(what.list, settings_.server->members);
+    if (const auto& own = settings_.server) {
+        const renumbering new_ids{what.list, own->members};
+        const server_list old = new_ids(what.list);
+        replaced_ = is_replaced_in_place(old, own->members)
+                        ? std::optional{renumbering{own->members, what.list}(own->id)}
+                        : std::nullopt;
+        hints_.shares_hosts = share_a_server(old, own->members);
+        const std::lock_guard lock{hints_.mutex};
+        hints_.new_ids = new_ids;
+    }
     members_problem_ = objection_to_members(what.list, settings_);
     if (proof_.is_linked()) {
         copy_->set_origin(origin());

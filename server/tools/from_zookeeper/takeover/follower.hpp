@@ -77,7 +77,8 @@ private:
     txnlog::directory_lock lock_;
     std::unique_ptr<stored_copy> copy_; ///< null before the first snapshot
     switch_proof proof_;
-    bool is_in_place_ = false; ///< see `is_replaced_in_place`
+    /// The old server whose place this one takes; see `is_replaced_in_place`.
+    std::optional<server_id> replaced_;
     bool is_copying_ = false;
     bool has_discarded_copy_ = false;
     bool is_finished_ = false;

@@ -20,7 +20,7 @@ bool follower::is_copy_final() const {
 /// Servers that have merely crashed return. That is harmless only if their ports are taken.
 bool follower::is_old_ensemble_gone() const {
     return proof_.are_all_voters_stopped() ||
-           (is_in_place_ && proof_.state_of(settings_.server->id) == member_state::stopped);
+           (replaced_ && proof_.state_of(*replaced_) == member_state::stopped);
 }
 
 /// After a rehearsal the old servers are meant to run.

@@ -87,6 +87,11 @@ struct member_watch {
     }
 };
 
+server_id successor_of_leader(link_hints& hints) {
+    const std::lock_guard lock{hints.mutex};
+    return hints.new_ids(hints.leader.load());
+}
+
 /// Conclave listens on the quorum port only. ZooKeeper listens on the election port too.
 bool runs_conclave(const ensemble_server& server) {
     return fence::dial(quorum_address(server)) && !fence::dial(election_address(server));
@@ -155,7 +160,7 @@ std::jthread watch_new_servers(const follower_settings& settings, link_hints& hi
             const bool is_linked = hints.leader.load() != server_id{};
             if (is_linked && std::chrono::steady_clock::now() >= peers_due) {
                 unreachable_servers silent = unreachable_new_servers(
-                    settings, hints.shares_hosts ? hints.leader.load() : own.id
+                    settings, hints.shares_hosts ? successor_of_leader(hints) : own.id
                 );
                 peers_due = std::chrono::steady_clock::now() + (silent.empty() ? 30s : 0s);
                 const std::lock_guard lock{hints.mutex};

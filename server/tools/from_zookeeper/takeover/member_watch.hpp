@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/tools/from_zookeeper/takeover/inbox.hpp"
+#include "server/tools/from_zookeeper/takeover/renumbering.hpp"
 #include "server/tools/from_zookeeper/takeover/settings.hpp"
 
 #include <atomic>
@@ -25,6 +26,7 @@ struct link_hints {
     std::atomic<std::int64_t> running_new_server{-1}; ///< the id of another one; -1: none
     std::mutex mutex;                                 ///< guards the next members
     unreachable_servers new_peers;
+    renumbering new_ids;                ///< of ZooKeeper's servers
     std::optional<std::string> version; ///< see `ask_version`; nothing until it was asked
 };
 

@@ -7,6 +7,7 @@
 #include "server/tools/from_zookeeper/takeover/listener_review.hpp"
 #include "server/tools/from_zookeeper/takeover/old_members.hpp"
 #include "server/tools/from_zookeeper/takeover/refusal.hpp"
+#include "server/tools/from_zookeeper/takeover/renumbering.hpp"
 #include "server/tools/from_zookeeper/takeover/source.hpp"
 #include "server/tools/maintenance/temporary_directory.hpp"
 
@@ -106,13 +107,15 @@ void review_members(const sample& taken, const follower_settings& settings, find
     }
     review_network(view, settings, found);
     found.object(check::settings, objection_to_members(taken.members, settings));
-    if (settings.server) {
-        found.add(review_listeners(taken.members, *settings.server, sockets_of_this_machine()));
-        const bool shares_hosts = share_a_server(taken.members, settings.server->members);
-        const server_id reached = shares_hosts ? taken.link.leader : settings.server->id;
-        review_new_peers(unreachable_new_servers(settings, reached), *settings.server, found);
+    if (!settings.server) {
+        return;
     }
-    if (settings.server && !share_a_server(taken.members, settings.server->members)) {
+    found.add(review_listeners(taken.members, *settings.server, sockets_of_this_machine()));
+    const renumbering new_ids{taken.members, settings.server->members};
+    const bool shares_hosts = share_a_server(new_ids(taken.members), settings.server->members);
+    const server_id reached = shares_hosts ? new_ids(taken.link.leader) : settings.server->id;
+    review_new_peers(unreachable_new_servers(settings, reached), *settings.server, found);
+    if (!shares_hosts) {
         for (const server_id id : running_new_servers(*settings.server)) {
             found.object(check::peers, early_server_text(id.value));
         }
@@ -173,12 +176,18 @@ std::string objection_to_members(const server_list& old, const follower_settings
                "own. Add the lines, which ZooKeeper may have in its dynamicConfigFile. If one "
                "server is to replace the ensemble, remove myid";
     }
-    // ZooKeeper also serves an observer that only its own file lists.
     server_list configured = settings.server->members;
+    const renumbering new_ids{old, configured};
+    const server_list wanted = new_ids(old);
+    // ZooKeeper also serves an observer that only its own file lists.
     std::erase_if(configured.servers, [&](const auto& each) {
-        return !is_voter(each.second) && !old.servers.contains(each.first);
+        return !is_voter(each.second) && !wanted.servers.contains(each.first);
     });
-    const std::string steps = describe_difference(old, configured, settings.source.dead_servers);
+    std::set<server_id> dead;
+    for (const server_id id : settings.source.dead_servers) {
+        dead.insert(new_ids(id));
+    }
+    const std::string steps = describe_difference(wanted, configured, dead);
     return steps.empty() ? steps
                          : fmt::format(
                                "the server lines of the new server differ from ZooKeeper's present "

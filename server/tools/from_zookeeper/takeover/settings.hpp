@@ -23,7 +23,8 @@ namespace conclave::takeover {
 
 /// How this process introduces itself on the ports between ZooKeeper's servers.
 struct credentials {
-    /// Must be above 255: the leader would count acknowledgements under the id of a voter.
+    /// Must be above all server ids: the leader would count acknowledgements under the id of a
+    /// voter.
     std::int64_t observer_id = 0;
     std::shared_ptr<tls::dialing_keys> keys; ///< null without TLS
     bool verifies_host_name = true;

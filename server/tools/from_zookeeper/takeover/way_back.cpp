@@ -8,6 +8,7 @@
 #include "server/tools/from_zookeeper/takeover/log_tail.hpp"
 #include "server/tools/from_zookeeper/takeover/old_members.hpp"
 #include "server/tools/from_zookeeper/takeover/refusal.hpp"
+#include "server/tools/from_zookeeper/takeover/renumbering.hpp"
 #include "server/tools/maintenance/durable_file.hpp"
 #include "server/tools/maintenance/stopped_server.hpp"
 
@@ -93,7 +94,7 @@ std::string
 review_members(const core::applied_state& state, const server_list& old, bool is_forced) {
     const zab::membership& present = state.members().stable;
     const server_list own = or_refuse(parse_members(replica::config_text(present), "0.0.0.0"));
-    const std::string steps = describe_difference(own, old);
+    const std::string steps = describe_difference(renumbering{own, old}(own), old);
     if (!steps.empty() && !is_forced) {
         refuse(
             "the server lines of ZooKeeper differ from the present members, so it would undo a "
