@@ -1,9 +1,9 @@
 #include "server/system/tls/certificate_filter.hpp"
 
+#include "common/certificates/subject_name.hpp"
 #include "server/system/tls/go_rules.hpp"
 #include "server/system/tls/revocations.hpp"
 #include "server/system/tls/security_level.hpp"
-#include "server/system/tls/subject_name.hpp"
 
 #include <openssl/err.h>
 

@@ -1,6 +1,6 @@
 #include "server/system/tls/certificate_text.hpp"
 
-#include "server/system/tls/subject_name.hpp"
+#include "common/certificates/subject_name.hpp"
 
 #include <conclave/text.hpp>
 

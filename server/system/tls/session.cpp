@@ -1,9 +1,9 @@
 #include "server/system/tls/session.hpp"
 
+#include "common/certificates/subject_name.hpp"
 #include "server/system/tls/go_rules.hpp"
 #include "server/system/tls/peer_chain.hpp"
 #include "server/system/tls/socket_bio.hpp"
-#include "server/system/tls/subject_name.hpp"
 
 #include <fmt/format.h>
 #include <openssl/err.h>

@@ -1,7 +1,7 @@
 /// JKS and PKCS12 stores of keytool are read as ZooKeeper reads them.
 #include "common/certificates/jks.hpp"
 #include "common/certificates/store_file.hpp"
-#include "server/system/tls/subject_name.hpp"
+#include "common/certificates/subject_name.hpp"
 #include "server/system/tls/trial.hpp"
 #include "test/support/certificates.hpp"
 #include "test/unit/tls/keytool_stores.hpp"

@@ -1,4 +1,4 @@
-#include "server/system/tls/subject_name.hpp"
+#include "common/certificates/subject_name.hpp"
 #include "test/support/certificates.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,4 +1,4 @@
-#include "server/system/tls/subject_name.hpp"
+#include "common/certificates/subject_name.hpp"
 
 #include <conclave/path.hpp>
 
