@@ -39,6 +39,7 @@ struct draft {
     std::optional<std::uint16_t> etcd_secure_client_port;
     std::string etcd_compaction_retention;
     std::optional<server_id> my_id;
+    bool paths_are_relative_to_file = false;
     bool observer_is_asked = false; ///< peerType=observer
 };
 

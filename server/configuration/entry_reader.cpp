@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <cstdint>
+#include <filesystem>
 #include <limits>
 #include <optional>
 #include <string>
@@ -182,7 +183,25 @@ void entry_reader::remark_on_support(
     }
 }
 
+void entry_reader::resolve_paths() {
+    for (const key_row& each : keys_) {
+        if (each.holds != content::path || each.show == nullptr || each.show().empty()) {
+            continue;
+        }
+        const place& at = into_.given.of(each.name);
+        std::error_code failed; // without a working directory, the path stays relative
+        const auto whole =
+            absolute(std::filesystem::path{at.file}, failed).parent_path() / each.show();
+        if (const auto applied = each.apply(each.name, whole.string()); !applied) {
+            out_.error(at, fmt::format("{}: {}", each.name, applied.error()));
+        }
+    }
+}
+
 void entry_reader::finish() {
+    if (into_.paths_are_relative_to_file) {
+        resolve_paths();
+    }
     const settings& values = into_.values;
     const std::string_view instead =
         values.quorum_ports_are_unified

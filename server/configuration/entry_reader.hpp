@@ -26,8 +26,8 @@ public:
     /// Reads an option `-D`. There, unlike in a file, ZooKeeper requires the prefix `zookeeper.`.
     void read_flag(std::string_view written_key, std::string_view value, const place& at);
 
-    /// Reports the entries about SASL between servers. Call it after the last entry, because the
-    /// advice depends on `sslQuorum`.
+    /// Applies `pathsRelativeToFile`, and reports the entries about SASL between servers. Call it
+    /// after the last entry, because both depend on other entries.
     void finish();
 
 private:
@@ -36,6 +36,7 @@ private:
         place at;
     };
 
+    void resolve_paths();
     void report_unknown(std::string_view key, const place& at);
     [[nodiscard]] bool
     refuses_prefix(std::string_view key, std::string_view value, const place& at);

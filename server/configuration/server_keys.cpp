@@ -51,6 +51,9 @@ key_topic directory_keys(draft& into) {
          "Directory for the transaction log. If unset, the log is in dataDir. Use a separate disk "
          "if other programs that write to dataDir's disk slow down the server's writes. If you add "
          "this setting later, the server moves the log at its next start."},
+        {flag("pathsRelativeToFile", into.paths_are_relative_to_file),
+         "Start the relative paths in this file at the file's own directory instead of the working "
+         "directory, so that the directory can be moved."},
         {java_flag("datadir.autocreate", values.data_directory_autocreate),
          "Create missing directories at startup. Set it to false if dataDir is a mount point, so "
          "that the server does not start empty after a failed mount."},
