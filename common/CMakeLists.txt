@@ -4,6 +4,7 @@ conclave_public_headers(conclave-common assert.hpp errc.hpp identity.hpp jute.hp
 add_subdirectory(certificates)
 add_subdirectory(kerberos)
 if(CONCLAVE_SERVER OR CONCLAVE_SHELL)
+    add_subdirectory(authority)
     add_subdirectory(files)
     add_subdirectory(network)
     add_subdirectory(znode_json)

@@ -31,6 +31,7 @@ MODULES = {
     "common/certificates": ("certificates", "common", "fmt openssl os threads"),
     "common/kerberos": ("kerberos", "common", "fmt gssapi os"),
     "common/files": ("files", "common", "os"),
+    "common/authority": ("authority", "common certificates files", "fmt openssl os"),
     "common/network": ("network", "common", "fmt boost os"),
     "common/znode_json": ("znode-json", "common", "json"),
     "server/core/access": ("access", "common", ""),
@@ -90,7 +91,7 @@ MODULES = {
     "server/tools/commands": (
         "commands",
         "common files version configuration log sockets tls admin replica daemon etcd-directory takeover-guard maintenance "
-        "zookeeper-import takeover from-etcd remote preflight kerberos network",
+        "zookeeper-import takeover from-etcd remote preflight kerberos network authority",
         "fmt asio boost json cli11 os threads"),
     "server/daemon/takeover_guard": ("takeover-guard", "common sockets", "fmt os threads"),
     "server/daemon/command_line": ("command-line", "common version configuration", "fmt os"),
@@ -112,7 +113,8 @@ MODULES = {
     "client/recipes": ("recipes", "common client", "fmt asio boost json"),
     "client/coordinator": ("coordinator", "common client recipes", "fmt asio boost os threads"),
     "client/examples": ("examples", "common client recipes coordinator testing", "asio boost os"),
-    "client/shell": ("shell", "common files network client recipes znode-json", "fmt asio boost json cli11 libedit os"),
+    "client/shell": ("shell", "common files authority network client recipes znode-json",
+                     "fmt asio boost json cli11 libedit os"),
 }
 
 # The folders inside a module of the server. Each may include only those before it; "." is the module's own folder.
@@ -123,7 +125,7 @@ PARTS = {
     "server/ports/net": "sockets zookeeper peers .",
     "server/ports/admin": "http facts members view metrics commands routing keys watch_stream api .",
     "server/tools/zookeeper_scripts": ". program",
-    "server/tools/commands": ". takeover program",
+    "server/tools/commands": ". cluster takeover program",
     "server/etcd_program": ". takeover program",
     "server/testing": "include .",
 }
