@@ -26,7 +26,9 @@ function(conclave_install_server)
         ${PROJECT_SOURCE_DIR}/conf/helm/conclave/files/grafana-dashboard.json
         ${PROJECT_SOURCE_DIR}/conf/helm/conclave/files/prometheus-alerts.yml
         DESTINATION ${CMAKE_INSTALL_DATADIR}/conclave COMPONENT server)
-    install(FILES ${PROJECT_SOURCE_DIR}/conf/conclave.service DESTINATION lib/systemd/system COMPONENT server)
+    foreach(unit IN ITEMS conclave.service conclave-backup.service conclave-backup.timer)
+        install(FILES ${PROJECT_SOURCE_DIR}/conf/${unit} DESTINATION lib/systemd/system COMPONENT server)
+    endforeach()
     # The configuration file, the unit and messages refer to these pages.
     foreach(page IN ITEMS README CHANGELOG CONTRIBUTING SECURITY)
         install(FILES ${PROJECT_SOURCE_DIR}/${page}.md TYPE DOC COMPONENT server)

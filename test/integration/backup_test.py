@@ -30,6 +30,46 @@ def digest_lines(node):
     return dict(line.split(" ", 1) for line in lines if " " in line)
 
 
+class WithRetention(BackupTest):
+
+    def snapshots(self):
+        return [each["snapshot"]["file"] for each in self.manifest()["series"]]
+
+    def test_expired_series_go_after_a_new_snapshot_and_other_files_stay(self):
+        node = self.server()
+        session = self.session(node)
+        for number in range(3):
+            self.take(node, "--full")
+            session.must("create", path=f"/n{number}", data=b"")
+            self.take(node)
+        others = {"notes.txt", "snapshot-1", "log-2"}
+        for name in others:
+            pathlib.Path(self.backup, name).write_text("mine")
+        self.assertIn("deleted ", self.take(node, "--keep", "1"))
+        kept = self.manifest()["series"]
+        self.assertLessEqual(len(kept), 2)  # the last one, and the first of its day
+        listed = {file["file"] for each in kept for file in (each["snapshot"], *each["logs"])}
+        self.assertEqual(set(os.listdir(self.backup)), listed | others | {"backup.json", "lock"})
+        self.assertEqual(conclaved("backup", "--verify", self.backup)[0], 0)
+        self.take(node, "--keep", "0", expect=2)
+
+    def test_neither_a_failed_backup_nor_one_without_a_leader_deletes(self):
+        ensemble = Ensemble(self, self.settings())
+        for each in ensemble.nodes:
+            each.settings["admin.serverPort"] = free_port()
+        ensemble.start()
+        survivor, *others = ensemble.nodes
+        for _ in range(3):
+            self.take(survivor, "--full")
+        before = self.snapshots()
+        for each in others:
+            each.kill()
+        self.take(others[0], "--keep", "1", "--full", expect=1)
+        self.assertIn("no leader", self.take(survivor, "--keep", "1", "--full"))
+        self.take(survivor, "--keep", "1")
+        self.assertEqual(self.snapshots()[:-1], before)
+
+
 class OfOneServer(BackupTest):
 
     def test_a_backup_taken_under_load_has_the_digest_of_its_zxid(self):

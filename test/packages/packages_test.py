@@ -105,6 +105,7 @@ class PackagesTest(unittest.TestCase):
         expected = {
             "conclave-server": {"/usr/bin/conclaved", "/usr/libexec/conclave/conclaved-tools",
                                 "/lib/systemd/system/conclave.service", "/etc/conclave/conclave.cfg",
+                                "/lib/systemd/system/conclave-backup.service", "/lib/systemd/system/conclave-backup.timer",
                                 "/usr/lib/sysusers.d/conclave-server.conf", "/usr/share/man/man8/conclaved.8.gz",
                                 "/usr/share/man/man8/conclaved-backup.8.gz",
                                 *(f"/usr/share/doc/conclave/docs/{page.name}" for page in (ROOT / "docs").glob("*.md"))},

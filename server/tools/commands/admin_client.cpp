@@ -74,6 +74,7 @@ admin_client::download(const std::string& target, function_ref<bool(bytes_view)>
         answer = reach(target, sink);
     }
     expects_confirmation_ = answer && answer->expects_confirmation;
+    lacks_leader_ = answer && answer->lacks_leader;
     was_aborted_ = !answer && answer.error().is_aborted;
     if (!answer) {
         return unexpected{answer.error().text + advice_for(answer.error(), advice_)};

@@ -34,6 +34,9 @@ public:
     /// True if the server has aborted the last download.
     [[nodiscard]] bool was_aborted() const { return was_aborted_; }
 
+    /// True if the last download came from a server without a leader.
+    [[nodiscard]] bool lacks_leader() const { return lacks_leader_; }
+
 private:
     [[nodiscard]] result<download_outcome, download_failure>
     reach(const std::string& target, function_ref<bool(bytes_view)> sink);
@@ -42,6 +45,7 @@ private:
     std::string advice_;
     bool expects_confirmation_ = false;
     bool was_aborted_ = false;
+    bool lacks_leader_ = false;
 };
 
 } // namespace conclave

@@ -1,6 +1,7 @@
 #include "server/tools/commands/backup_command.hpp"
 
 #include "server/tools/maintenance/backup_directory.hpp"
+#include "server/tools/maintenance/backup_retention.hpp"
 #include "server/tools/maintenance/progress.hpp"
 #include "server/tools/maintenance/snapshot_file.hpp"
 #include "server/tools/maintenance/times.hpp"
@@ -25,11 +26,14 @@ using answer = result<std::string, std::string>;
 constexpr unsigned status_ok = 200;
 constexpr unsigned status_gone = 410;
 
+std::int64_t now_ms() {
+    return std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds{1};
+}
+
 /// The time in milliseconds. It ends the names of files, so that each backup has its own file and a
 /// listing shows them in order.
 std::string stamp() {
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
-    return fmt::format("{}", std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
+    return fmt::format("{}", now_ms());
 }
 
 /// A file that was fetched, or what the server answered instead.
@@ -81,7 +85,20 @@ result<fetched, std::string> fetch(
     return got;
 }
 
-answer take_snapshot(backup_directory& into, admin_client& from) {
+/// Called only after a new snapshot was verified, so that a good backup remains even if all earlier
+/// files are corrupt.
+answer delete_expired(backup_directory& in, std::size_t kept_count) {
+    const std::vector<std::size_t> expired = expired_series(in.manifest(), kept_count);
+    if (expired.empty()) {
+        return std::string{};
+    }
+    if (const auto removed = in.remove_series(expired); !removed) {
+        return unexpected{"the backup is complete, but old ones remain: " + removed.error()};
+    }
+    return fmt::format("deleted {} old snapshots with their transactions\n", expired.size());
+}
+
+answer take_snapshot(backup_directory& into, admin_client& from, std::size_t kept_count) {
     const auto got = fetch(into, from, "/v1/backup", "snapshot-" + stamp());
     if (!got) {
         return unexpected{got.error()};
@@ -91,14 +108,21 @@ answer take_snapshot(backup_directory& into, admin_client& from) {
         return unexpected{added.error()};
     }
     from.confirm_backup();
+    // The data of a server without a leader may be older than an earlier backup.
+    const bool deletes = kept_count > 0 && !from.lacks_leader();
+    const answer deleted = deletes ? delete_expired(into, kept_count) : answer{std::string{}};
+    if (!deleted) {
+        return deleted;
+    }
     return fmt::format(
-        "snapshot {}: {} as of zxid {}, {}, {} bytes, digest {} verified\n",
+        "snapshot {}: {} as of zxid {}, {}, {} bytes, digest {} verified\n{}",
         added->file,
         maintenance::count_text(added->node_count, added->key_count),
         to_string(added->at.at),
         maintenance::iso_time(added->time_ms),
         added->size_bytes,
-        added->digest
+        added->digest,
+        *deleted
     );
 }
 
@@ -146,6 +170,11 @@ take_increment(backup_directory& into, admin_client& from, std::string& obstacle
     )};
 }
 
+bool needs_snapshot(const maintenance::backup_manifest& in, std::size_t kept_count) {
+    return kept_count > 0 &&
+           (is_snapshot_due(in, now_ms()) || !expired_series(in, kept_count).empty());
+}
+
 } // namespace
 
 result<std::string, std::string> take_backup(const backup_order& order) {
@@ -169,11 +198,13 @@ result<std::string, std::string> take_backup(const backup_order& order) {
         if (!increment) {
             return unexpected{increment.error()};
         }
-        if (*increment) {
+        if (*increment &&
+            (from.lacks_leader() || !needs_snapshot(opened->manifest(), order.kept_count))) {
             return **increment;
         }
-        told =
-            "the server's log does not reach back to the last backup: a new snapshot is needed\n";
+        told = increment->value_or(
+            "the server's log does not reach back to the last backup: a new snapshot is needed\n"
+        );
         if (!obstacle.empty()) {
             fmt::print(
                 stderr,
@@ -182,7 +213,7 @@ result<std::string, std::string> take_backup(const backup_order& order) {
             );
         }
     }
-    const answer snapshot = take_snapshot(*opened, from);
+    const answer snapshot = take_snapshot(*opened, from, order.kept_count);
     return snapshot ? answer{told + *snapshot} : snapshot;
 }
 

@@ -15,7 +15,8 @@ struct backup_order {
     std::vector<admin_address>
         from; ///< servers of one ensemble; the first that can be reached is used
     std::filesystem::path into;
-    bool is_whole = false; ///< take a snapshot even if the new transactions would be enough
+    bool is_whole = false;      ///< take a snapshot even if the new transactions would be enough
+    std::size_t kept_count = 0; ///< see `maintenance::expired_series`; 0: keep everything
 };
 
 /// Takes a snapshot, or, if the backup already has one, the transactions since the last backup.

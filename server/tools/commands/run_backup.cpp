@@ -1,6 +1,8 @@
 #include "server/tools/commands/all_commands.hpp"
 #include "server/tools/commands/backup_command.hpp"
 #include "server/tools/commands/command_parser.hpp"
+#include "server/tools/commands/data_arguments.hpp"
+#include "server/tools/commands/own_endpoint.hpp"
 #include "server/tools/commands/progress_display.hpp"
 #include "server/tools/commands/secret_file.hpp"
 #include "server/tools/maintenance/backup_directory.hpp"
@@ -56,10 +58,12 @@ read_authorization(const std::string& scheme, const std::string& file) {
 struct backup_arguments {
     std::string directory;
     std::string address;
+    std::string configuration_file;
     std::string token_file;
     std::string credentials_file;
     bool verifies = false;
     bool is_whole = false;
+    std::size_t kept_count = 0;
     remote::tls_files keys;
     std::int64_t timeout_s = admin_address{}.patience.count();
 };
@@ -97,12 +101,32 @@ void add_options(CLI::App& to, backup_arguments& given) {
         "The admin endpoint of any server of the ensemble. If you list several, separated by "
         "commas, the first reachable endpoint is used. Default: $CONCLAVE_ADMIN, or localhost:2180"
     );
+    auto* const server =
+        add_option(
+            to,
+            "--config",
+            "FILE",
+            given.configuration_file,
+            "Back up the server on this machine that has this configuration file, which names the "
+            "admin endpoint, the CA certificates and the token"
+        )
+            ->excludes(admin);
+    auto* const keep =
+        add_option(
+            to,
+            "--keep",
+            "N",
+            given.kept_count,
+            "Take a full snapshot at least once a day. After each, delete all snapshots except the "
+            "last N and the first of each of the last N days. Default: delete nothing"
+        )
+            ->check(CLI::Range(1, 100'000));
     to.add_flag(
           "--verify",
           given.verifies,
           "Verify all files of the existing backup instead of taking a new backup"
     )
-        ->excludes(admin);
+        ->excludes(admin, server, keep);
     auto* const token = add_option(
         to,
         "--token-file",
@@ -151,6 +175,22 @@ result<std::string, std::string> authorization_of(const backup_arguments& given)
     return std::string{};
 }
 
+/// Fills in what the options leave open. @return false after an error was printed
+bool apply_configuration(backup_arguments& to) {
+    const auto read = load_named_configuration(to.configuration_file);
+    if (!read) {
+        return false;
+    }
+    to.address = fmt::format("{}", fmt::join(own_admin_urls(read->values), ","));
+    if (to.keys.trusted.empty()) {
+        to.keys.trusted = read->values.quorum_tls.trust_store.location;
+    }
+    if (to.token_file.empty() && to.credentials_file.empty()) {
+        to.token_file = read->values.admin_token_file;
+    }
+    return true;
+}
+
 /// @return an error message if an argument cannot be used
 result<backup_order, std::string> order_of(const backup_arguments& given) {
     const char* const usual = std::getenv("CONCLAVE_ADMIN");
@@ -161,7 +201,7 @@ result<backup_order, std::string> order_of(const backup_arguments& given) {
     if (!authorization) {
         return unexpected{authorization.error()};
     }
-    backup_order order{{}, given.directory, given.is_whole};
+    backup_order order{{}, given.directory, given.is_whole, given.kept_count};
     const auto keys = std::make_shared<remote::tls_client>(given.keys);
     for (const std::string& each : text::parse_words(addresses)) {
         auto from = parse_admin_address(each);
@@ -193,6 +233,7 @@ int run_backup(int count, char** values) {
         "Examples:\n"
         "  conclaved backup /backup/conclave\n"
         "  conclaved backup --admin server-2:2180 --token-file token /backup/conclave\n"
+        "  conclaved backup --config /etc/conclave/conclave.cfg --keep 7 /backup/conclave\n"
         "  conclaved backup --verify /backup/conclave\n\n"
         "Exit codes: 0 success, 1 the backup failed, is corrupt or could not be verified,\n"
         "2 an argument is wrong."
@@ -203,6 +244,9 @@ int run_backup(int count, char** values) {
     warn_of_unlisted_files(given.directory);
     if (given.verifies) {
         return verify_backup(given.directory);
+    }
+    if (!given.configuration_file.empty() && !apply_configuration(given)) {
+        return exit_bad_usage;
     }
     const auto order = order_of(given);
     if (!order) {

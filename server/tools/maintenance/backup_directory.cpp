@@ -414,6 +414,32 @@ backup_directory::add_log(const std::string& file, std::int64_t size) {
     return *proved;
 }
 
+result<void, std::string> backup_directory::remove_series(const std::vector<std::size_t>& places) {
+    std::vector<std::string> files;
+    for (auto place = places.rbegin(); place != places.rend(); ++place) {
+        const auto series = manifest_.series.begin() + static_cast<std::ptrdiff_t>(*place);
+        files.push_back(series->snapshot.file);
+        std::ranges::transform(series->logs, std::back_inserter(files), &backup_log::file);
+        manifest_.series.erase(series);
+    }
+    // The manifest goes first, so that it never lists a file that is gone.
+    result<void, std::string> outcome = write_manifest();
+    if (!outcome) {
+        return outcome;
+    }
+    for (const std::string& each : files) {
+        std::error_code failed;
+        if (is_name_of_file(each) && !lists(manifest_, each)) {
+            fs::remove(path_ / each, failed);
+        }
+        if (failed) {
+            outcome = unexpected{
+                fmt::format("cannot delete {}: {}", (path_ / each).string(), failed.message())};
+        }
+    }
+    return outcome;
+}
+
 std::vector<verification_failure> backup_directory::verify() const {
     std::vector<verification_failure> wrong;
     const auto scratch = temporary_directory::make();

@@ -71,7 +71,7 @@ using octet_sink = function_ref<bool(bytes_view)>;
 ///
 /// A file is valid if the manifest lists it; it is complete, verified and durable by then. The
 /// manifest is replaced atomically. Opening the directory for writing removes the files that an
-/// interrupted backup has left, which end in ".part". Finished files always stay, because the
+/// interrupted backup has left, which end in ".part". Unlisted files always stay, because the
 /// manifest may be lost or an old copy. A directory in which no backup was ever completed is left
 /// as it was found.
 class backup_directory {
@@ -102,6 +102,9 @@ public:
     /// without transactions is removed.
     [[nodiscard]] result<backup_log, std::string>
     add_log(const std::string& file, std::int64_t size);
+
+    /// Removes series, given by their places in the manifest in ascending order, and their files.
+    [[nodiscard]] result<void, std::string> remove_series(const std::vector<std::size_t>& places);
 
     /// Returns a sentence about the finished files that the manifest lacks; empty if it has all.
     [[nodiscard]] std::string describe_unlisted_files() const;
