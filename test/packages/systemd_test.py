@@ -89,6 +89,15 @@ class SystemdTest(unittest.TestCase):
         self.assertIn("misspeltKey", warnings)
         self.assertNotIn(" info ", warnings)
 
+    def test_a_host_folder_becomes_the_service_with_its_backups(self):
+        self.must("dpkg --install /mnt/conclave-{server,cli}_*.deb; ! systemctl is-active conclave-backup.timer")
+        self.must("conclaved init /root/cluster 127.0.0.2; conclaved install /root/cluster/127.0.0.2")
+        self.must("conclave --cluster /root/cluster --wait-for-connection cert issue app --znodes /app --keys /app/")
+        self.must("systemctl is-enabled conclave conclave-backup.timer; systemctl is-active conclave-backup.timer")
+        self.must("systemctl start conclave-backup; conclaved backup --verify /var/backups/conclave")
+        self.must("echo maxClientCnxns=70 >>/root/cluster/127.0.0.2/conclave.cfg; conclaved install /root/cluster/127.0.0.2")
+        self.must("conclave --cluster /root/cluster get /app")
+
     def test_the_manual_takes_over_debians_etcd_and_its_unit_serves_afterwards(self):
         page = (Path(__file__).resolve().parents[2] / "docs/from-etcd.md").read_text()
         follow, switch = re.findall(r"(?ms)^```sh\n(.*?)^```", page)[:2]

@@ -45,6 +45,7 @@ Examples:
   conclaved /etc/conclave/conclave.cfg
   conclaved --check /etc/conclave/conclave.cfg
   conclaved 2181 /var/lib/conclave
+  conclaved init cluster s1.example.org s2.example.org s3.example.org
   conclaved backup /backup/conclave
 
 Exit codes: 0 success, 1 the server or command failed, 2 the configuration or an argument is wrong.

@@ -18,6 +18,8 @@ struct tool {
 };
 
 inline constexpr std::array tools{
+    tool{"init", "write the configuration and the certificates of a secure cluster"},
+    tool{"install", "install a host's folder from init as the systemd service"},
     tool{"doctor", "check the data directory of a stopped server"},
     tool{"backup", "back up a running server, or verify a backup"},
     tool{"restore", "create a data directory from a backup, or extract a subtree"},

@@ -1,10 +1,10 @@
 find_package(CLI11 REQUIRED)
 
 conclave_library(conclave-commands
-    FOLDERS takeover
+    FOLDERS cluster takeover
     PRIVATE_USES conclave-configuration conclave-files conclave-log conclave-maintenance conclave-version CLI11::CLI11 conclave-remote
         conclave-admin conclave-daemon conclave-etcd-directory conclave-from-etcd conclave-takeover conclave-preflight conclave-kerberos
-        conclave-network nlohmann_json::nlohmann_json)
+        conclave-network conclave-authority nlohmann_json::nlohmann_json)
 
 # The program that conclaved runs for these commands. A server needs it neither to be built nor to run.
 conclave_program(conclaved-tools program/main.cpp)

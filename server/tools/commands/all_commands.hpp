@@ -5,6 +5,8 @@ namespace conclave {
 
 /// The arguments are those of `main`: the second one is the name of the command.
 /// @return  the exit code: 0 success, 1 failure or damage found, 2 bad usage
+[[nodiscard]] int run_init(int count, char** values);
+[[nodiscard]] int run_install(int count, char** values);
 [[nodiscard]] int run_doctor(int count, char** values);
 [[nodiscard]] int run_import(int count, char** values);
 [[nodiscard]] int run_mirror(int count, char** values);

@@ -18,6 +18,8 @@ struct named_command {
 };
 
 constexpr named_command commands[] = {
+    {"init", conclave::run_init},
+    {"install", conclave::run_install},
     {"doctor", conclave::run_doctor},
     {"backup", conclave::run_backup},
     {"restore", conclave::run_restore},
