@@ -1,11 +1,11 @@
 # The command `conclave`. The library holds everything but `main`, so that tests can reach it.
 
-file(GLOB command_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/commands/*.cpp
+file(GLOB command_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/cert/*.cpp ${CMAKE_CURRENT_SOURCE_DIR}/commands/*.cpp
     ${CMAKE_CURRENT_SOURCE_DIR}/copy/*.cpp ${CMAKE_CURRENT_SOURCE_DIR}/job/*.cpp ${CMAKE_CURRENT_SOURCE_DIR}/keys/*.cpp)
 
 conclave_library(conclave-shell
     USES Conclave::client Conclave::recipes conclave-network conclave-znode-json fmt::fmt
-    PRIVATE_USES conclave-files CLI11::CLI11 nlohmann_json::nlohmann_json LIBEDIT)
+    PRIVATE_USES conclave-authority conclave-files CLI11::CLI11 nlohmann_json::nlohmann_json LIBEDIT)
 target_sources(conclave-shell PRIVATE ${command_sources})
 # Small files with costly headers: together they compile in a fifth of the time, in every preset.
 set_target_properties(conclave-shell PROPERTIES UNITY_BUILD ON)

@@ -118,9 +118,12 @@ std::optional<std::string> arguments::value(std::string_view option) const {
 }
 
 std::string arguments::joined(std::string_view option) const {
+    return fmt::format("{}", fmt::join(values(option), ","));
+}
+
+std::vector<std::string> arguments::values(std::string_view option) const {
     const auto found = options_.find(option);
-    return found == options_.end() ? std::string{}
-                                   : fmt::format("{}", fmt::join(found->second, ","));
+    return found == options_.end() ? std::vector<std::string>{} : found->second;
 }
 
 outcome<std::optional<std::int64_t>> arguments::number(

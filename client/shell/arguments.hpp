@@ -31,6 +31,9 @@ public:
     /// The values of an option that may be repeated, with commas between; "" if it was not given.
     [[nodiscard]] std::string joined(std::string_view option) const;
 
+    /// The values of an option that may be repeated.
+    [[nodiscard]] std::vector<std::string> values(std::string_view option) const;
+
     /// The value of an option as a whole number within [low, high]; nothing if it was not given;
     /// the failure says `complaint` if it is something else.
     [[nodiscard]] outcome<std::optional<std::int64_t>> number(

@@ -1,4 +1,5 @@
 /// The commands of the shell, each with its page of the manual.
+#include "client/shell/cert/command.hpp"
 #include "client/shell/keys/command.hpp"
 #include "client/shell/manual.hpp"
 
@@ -349,6 +350,27 @@ manual_section access_commands() {
     return {
         "Access and quotas",
         {
+            {using_session(own("cert", 1, 2, 0, cert::run)),
+             "ACTION [NAME|FILE] [--znodes PATH]... [--keys PREFIX]... [--days DAYS]",
+             "issue, renew, revoke and list certificates, and grant rights to them",
+             {"conclave cert issue billing --znodes /billing --keys /billing/",
+              "conclave cert renew billing",
+              "conclave cert revoke billing",
+              "conclave cert list"},
+             {{"--znodes PATH", "issue: grant this znode and its descendants; may be repeated"},
+              {"--keys PREFIX", "issue: grant the etcd keys with this prefix; may be repeated"},
+              {"--days DAYS", "issue, renew: how long a new certificate is valid. Default: 825"}},
+             "The command needs the folder of conclaved init, which the profile or --cluster "
+             "names. "
+             "If you repeat issue, the application keeps its certificate, and each of --znodes and "
+             "--keys that you give replaces its earlier values. An argument is a FILE if it has a "
+             "slash, or ends with .crt or .pem.",
+             {{"issue NAME", "create the credential of an application, and set its rights"},
+              {"issue FILE", "set the rights of a certificate from your own CA"},
+              {"renew NAME", "create a new key and certificate for an application, a host or root"},
+              {"revoke NAME", "revoke all certificates of a name, and remove its rights"},
+              {"revoke FILE", "revoke only this certificate"},
+              {"list", "show all certificates with their expiry dates and rights"}}},
             {known("getAcl", "[-s] path", 1, 1, 1, commands::get_acl),
              "[-s] PATH",
              "show the access control list (ACL) of a znode",

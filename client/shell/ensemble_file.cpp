@@ -1,6 +1,7 @@
 #include "client/shell/ensemble_file.hpp"
 
 #include "client/shell/text_input.hpp"
+#include "common/authority/profile.hpp"
 
 #include <conclave/text.hpp>
 
@@ -101,13 +102,7 @@ std::string environment_variable(const char* name) {
 }
 
 std::string usual_ensemble_file() {
-    const std::string configuration_home = environment_variable("XDG_CONFIG_HOME");
-    const std::string home = environment_variable("HOME");
-    if (configuration_home.empty() && home.empty()) {
-        return {};
-    }
-    return (configuration_home.empty() ? home + "/.config" : configuration_home) +
-           "/conclave/config";
+    return authority::profile_file();
 }
 
 outcome<ensemble_file> read_usual_ensembles() {

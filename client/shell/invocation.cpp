@@ -3,6 +3,7 @@
 #include "client/shell/arguments.hpp"
 #include "client/shell/command.hpp"
 #include "client/shell/program_options.hpp"
+#include "common/authority/cluster_folder.hpp"
 
 #include <conclave/nearest_word.hpp>
 #include <conclave/text.hpp>
@@ -140,7 +141,8 @@ early_end unknown_ensemble(const std::string& name, const ensemble_file& file) {
 bool gives_servers(const std::vector<std::string>& options) {
     return !environment_variable("CONCLAVE_SERVERS").empty() ||
            std::any_of(options.begin(), options.end(), [](const std::string& word) {
-               return word.starts_with("-s") || word.starts_with("--server") || word == "--zkcli";
+               return word.starts_with("-s") || word.starts_with("--server") ||
+                      word.starts_with("--cluster") || word == "--zkcli";
            });
 }
 
@@ -161,6 +163,33 @@ read_ensemble(option_parser& options, const call_words& words, const ensemble_so
         return is_default ? std::nullopt : std::optional{unknown_ensemble(words.ensemble, *file)};
     }
     return apply_ensemble(options, *file, *chosen);
+}
+
+/// Fills in what the options leave open from the folder of `conclaved init`.
+std::optional<early_end> apply_cluster(invocation& to) {
+    const authority::cluster_folder folder{to.cluster};
+    const auto fill = [](std::string& value, const std::string& usual) {
+        value = value.empty() ? usual : value;
+    };
+    try {
+        if (to.servers.empty()) {
+            to.servers = folder.addresses(authority::zookeeper_tls_port);
+            fill(to.etcd, folder.addresses(authority::etcd_tls_port));
+        }
+    } catch (const std::runtime_error& problem) {
+        return mistake(fmt::format(
+            "{}; correct --cluster, or the line cluster in {}",
+            problem.what(),
+            usual_ensemble_file()
+        ));
+    }
+    to.uses_tls = true;
+    fill(to.tls.trusted, folder.operator_file(authority::server_trust_name));
+    if (to.tls.certificate.empty()) { // another certificate must not get the operator's token
+        to.tls.certificate = folder.client_credential(authority::operator_name);
+        fill(to.token_file, folder.operator_file(authority::token_name));
+    }
+    return std::nullopt;
 }
 
 /// Fills in values that are neither on the command line nor in the configuration file.
@@ -206,6 +235,9 @@ parse_invocation(const std::vector<std::string>& arguments, const ensemble_sourc
         return unexpected{*wrong_file};
     }
     invocation chosen = options.result();
+    if (const auto end = chosen.cluster.empty() ? std::nullopt : apply_cluster(chosen)) {
+        return unexpected{*end};
+    }
     apply_environment(chosen);
     chosen.ensemble = std::move(words.ensemble);
     chosen.words = std::move(words.command);

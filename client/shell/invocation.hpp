@@ -24,6 +24,7 @@ struct invocation {
     std::string servers;
     /// The section of the configuration file that was used; "": none.
     std::string ensemble;
+    std::string cluster; ///< the folder of `conclaved init`; "": none
     bool is_production = false;
     std::string admin;      ///< the admin endpoint, [https://]host:port; "": the servers name it
     std::string token_file; ///< for the admin endpoint; "": none

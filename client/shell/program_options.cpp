@@ -48,6 +48,12 @@ void add_connection_options(CLI::App& app, raw_options& to) {
     )
         ->type_name("SERVERS");
     app.add_option(
+           "--cluster",
+           to.chosen.cluster,
+           "Connect as the operator of the cluster for which conclaved init has written this folder"
+    )
+        ->type_name("DIR");
+    app.add_option(
            "--timeout",
            to.timeout_ms,
            "Session timeout, and time limit of each operation. Default: 30000"

@@ -100,6 +100,7 @@ outcome<> prepare(invocation& called, program_session& program) {
     chosen.is_interactive = called.words.empty() && is_interactive();
     chosen.is_login_optional = called.login.name.empty();
     chosen.ensemble = called.ensemble;
+    chosen.cluster = called.cluster;
     chosen.is_production = called.is_production;
     chosen.admin = called.admin;
     chosen.token_file = called.token_file;

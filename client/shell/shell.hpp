@@ -29,6 +29,7 @@ struct shell_settings {
     /// As in Java's shell, a user without Kerberos credentials continues without a login.
     bool is_login_optional = false;
     std::string ensemble; ///< its name in the configuration file; "": none
+    std::string cluster;  ///< the folder of `conclaved init`; "": none
     bool is_production = false;
     std::string admin;      ///< the admin endpoint; "": the servers name it
     std::string token_file; ///< for the admin endpoint; "": none
@@ -98,6 +99,9 @@ public:
     /// has ended. @return its exit code
     outcome<int> run_other(const std::vector<std::string>& words);
 
+    /// Waits for a session, for a command that needs one only in some cases.
+    outcome<> must_be_connected();
+
     /// Replaces a session that has ended with a new one, and does not wait for a server.
     outcome<> renew_session();
 
@@ -130,7 +134,6 @@ private:
     outcome<> run_guarded(const command& chosen, const arguments& given);
     [[nodiscard]] arguments with_whole_paths(const command& chosen, arguments given) const;
     [[nodiscard]] outcome<> with_cause(outcome<> ran) const;
-    outcome<> must_be_connected();
     outcome<> begin_session();
     void on_event(const client::watch_event& event);
     void on_state(client::session_state state);

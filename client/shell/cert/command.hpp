@@ -1,0 +1,17 @@
+/// `conclave cert`: the certificates of a cluster that `conclaved init` has created.
+#pragma once
+
+#include "client/shell/arguments.hpp"
+
+namespace conclave::shell {
+
+class shell;
+
+namespace cert {
+
+/// Every step can be repeated, so the same command finishes what a failure has left undone.
+[[nodiscard]] outcome<> run(shell& in, const arguments& given);
+
+} // namespace cert
+
+} // namespace conclave::shell
