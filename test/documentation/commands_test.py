@@ -10,6 +10,7 @@ import re
 import shutil
 import sys
 import tempfile
+import textwrap
 import unittest
 from pathlib import Path
 
@@ -18,7 +19,7 @@ from harness import ROOT
 from harness.servers import await_that, without_connection_event
 from hosts import Host
 
-TASKS = """install deploy secure monitor members backup upgrade troubleshoot repair migration from-etcd
+TASKS = """operations install deploy secure monitor members backup upgrade troubleshoot repair migration from-etcd
     from-etcd-to-conclaved""".split()
 PAGES = {"README": (ROOT / "README.md").read_text(), **{name: (ROOT / f"docs/{name}.md").read_text() for name in TASKS}}
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```", re.MULTILINE | re.DOTALL)
@@ -144,6 +145,29 @@ class OneMachineTest(WithHosts):
         settings = self.first.run("runuser -u conclave -- conclaved --check /etc/conclave/conclave.cfg")
         self.assertIn("dataDir=/var/lib/conclave\n", settings)
 
+    def test_three_loopback_addresses_make_a_trial(self):
+        self.install_stopped()
+        self.assertIn("voters 1,2,3\n", self.first.run(block("deploy", "init trial")))
+
+    def test_an_installation_keeps_the_data_of_an_earlier_server(self):
+        host = self.first
+        host.run(block("install", "./conclave-server_") + "conclaved init cluster s1.example.org")
+        install = "conclaved install cluster/s1.example.org"
+        for write, read, remove in (("conclave -s localhost create /old 1", "conclave -s localhost get /old",
+                                     "conclave -s localhost delete /old"),
+                                    ("etcdctl put old 1", "etcdctl get old --print-value-only", "etcdctl del old")):
+            await_ready([host])
+            host.run(write)
+            self.assertIn("/var/lib/conclave/conclave holds data", host.run(f"! {install}"))
+            await_ready([host])
+            self.assertEqual(host.run(read), "1\n")
+            host.run(remove)
+        host.run(install)
+        await_success(host, "conclave create /new 2")
+        host.run("conclaved init other s1.example.org")
+        self.assertIn("holds data", host.run("! conclaved install other/s1.example.org"))
+        self.assertEqual(host.run("conclave get /new"), "2\n")
+
     def test_a_stopped_zookeeper_is_imported(self):
         self.install_stopped()
         self.first.run("/usr/share/zookeeper/bin/zkServer.sh start-foreground >/var/log/zk.journal 2>&1 & echo $! >/run/zk.pid")
@@ -187,109 +211,186 @@ class OneMachineTest(WithHosts):
         self.first.run(block("from-etcd-to-conclaved", "mirror --finish"))
 
 
-class ThreeServersTest(WithHosts):
-    def test_an_ensemble_is_deployed_and_operated(self):
-        self.hosts = [self.first, self.host(2), self.host(3)]
-        self.deploy()
-        self.secure()
-        self.monitor()
-        self.replace_a_dead_server()
-        self.back_up_and_restore()
-        self.upgrade()
-        self.reconfigure()
+class WithThreeServers(WithHosts):
+    READY = "http://127.0.0.1:2180/readyz"
 
-    def test_a_dead_server_is_replaced_under_another_name(self):
+    def setUp(self):
+        super().setUp()
         self.hosts = [self.first, self.host(2), self.host(3)]
-        self.deploy()
-        self.first.run(block("secure", "openssl req").replace("1 2 3", "1 2 3 4"))
-        self.hand_out_certificates(self.hosts[1:])
-        self.on_all(block("secure", "sslQuorum"))
-        self.first.run(block("secure", "[default]"))
-        on(self.hosts, "sed -i s/server.3=s3/server.4=s4/ /etc/conclave/conclave.cfg")
-        self.replace_the_third(4)
-        for each in self.hosts[:2]:
-            each.run("systemctl restart conclave")
-            await_ready([each])
-        self.first.run("sed -i s/s3/s4/ .config/conclave/config")
-        self.await_two_followers()
+        on(self.hosts, block("install", "./conclave-server_"))
+        await_ready(self.hosts)
 
     def on_all(self, script):
         on(self.hosts, script)
-        await_ready(self.hosts)
+        await_ready(self.hosts, self.READY)
 
-    def await_two_followers(self, command="conclave status"):
-        await_success(self.first, f"shown=$({command}); echo \"$shown\"; [ $(grep -cw follower <<<\"$shown\") = 2 ]")
+    def await_two_followers(self):
+        await_success(self.first, 'shown=$(conclave status); echo "$shown"; [ $(grep -cw follower <<<"$shown") = 2 ]')
 
-    def deploy(self):
-        self.on_all(block("install", "./conclave-server_"))
-        on(self.hosts, block("deploy", "/myid"))
-        self.on_all(block("deploy", "server.1="))
-        self.await_two_followers(block("deploy", "example.org status"))
-        on(self.hosts, block("deploy", "db.autocreate"))
-
-    def secure(self):
-        self.first.run(block("secure", "openssl req"))
-        self.hand_out_certificates(self.hosts[1:])
-        self.on_all(block("secure", "sslQuorum"))
-        self.assertIn("leader", self.first.run(block("secure", "[default]")))
-        self.assertIn("https://s3.example.org:2379", self.first.run(block("secure", "ETCDCTL_")))
-        self.first.run("conclave create /app first")
-        listed = without_connection_event(self.first.run(block("secure", "zkCli.sh")))
-        self.assertIn("[app, zookeeper]", listed)
-        self.assertNotIn(":2181", self.first.run("ss --listening --tcp --numeric"))
-        for port in (2281, 2379):
-            self.assertIn("certificate required", self.first.try_run(
-                f"timeout 60 openssl s_client -quiet -CAfile ca.crt -connect s1.example.org:{port}")[1])
-
-    def monitor(self):
-        self.on_all(block("monitor", "metricsProvider"))
-        self.first.run("cp /usr/share/conclave/prometheus-alerts.yml /etc/prometheus")
-        self.assert_prometheus_sees_three(block("monitor", "job_name: conclave"), "conclave_serving")
-        self.assertIn("ConclaveDown", self.first.run("curl -fsS localhost:9090/api/v1/rules"))
-        self.first.run(block("monitor", "2180/readyz"))
-        self.first.run(block("troubleshoot", "why no-leader"))
-
-    def replace_the_third(self, number):
+    def replace_the_third_machine(self, number):
         self.hosts[2].close()
         new = self.hosts[2] = self.host(number)
         new.run(block("install", "./conclave-server_"))
         await_ready([new])
-        new.fetch(self.first, "/etc/conclave/conclave.cfg", "/etc/conclave/ca.crt")
-        self.hand_out_certificates([new])
-        on([new], block("members", "the dead server"))
+
+
+class DayOneTest(WithThreeServers):
+    READY = "http://127.0.0.1:7000/readyz"
+
+    def test_a_cluster_is_deployed_and_operated(self):
+        self.deploy()
+        self.use_the_credential()
+        self.monitor()
+        self.install_again()
+        self.use_another_authority()
+        self.replace_a_dead_server()
+        self.back_up_and_restore()
+        self.hosts[1].run(block("upgrade", "dpkg-deb"))
+        self.await_two_followers()
+        self.replace_the_third_machine(4)
+        self.assertIn("voters 1,2,4\n", self.first.run(block("deploy", "--remove")))
+
+    def deploy(self):
+        commands = block("operations", "conclaved init")
+        self.assertLessEqual(len(re.split(r"[\n;|&]+", commands.strip())), 8)
+        self.first.run(commands)
+        self.await_two_followers()
+        for each in self.hosts:
+            each.run("test -e /etc/systemd/system/timers.target.wants/conclave-backup.timer")
+            self.assertEqual(each.run("grep -rl 'PRIVATE KEY' /etc/conclave /tmp | xargs stat -c '%n %U %a'"),
+                             "/etc/conclave/server.pem conclave 600\n")
+            self.assertEqual(each.run("runuser -u conclave -- conclaved --check /etc/conclave/conclave.cfg >/dev/null"), "")
+        self.assertNotIn(":2181", self.first.run("ss --listening --tcp --numeric"))
+        for port in (2281, 2379):
+            self.assertIn("certificate required", self.first.try_run(
+                f"timeout 60 openssl s_client -quiet -connect s1.example.org:{port}")[1])
+
+    def as_billing(self, script):
+        """On another machine, which has only a copy of the folder."""
+        return self.hosts[1].try_run(f"(cd 'the app' && . ./env.sh && PATH+=:/usr/share/zookeeper/bin && {script}\n)")
+
+    def use_the_credential(self):
+        self.assertIn("Created /billing/plan", self.first.run("(" + block("secure", "zkCli.sh") + ")"))
+        folder = self.first.file("cluster/clients/billing")
+        shutil.copytree(folder, self.hosts[1].file("the app"))
+        examples = {name: textwrap.dedent(code) for name, code in
+                    re.findall(r"^([\w.]+).*\n((?: {4}.*\n)+)", (folder / "README.txt").read_text(), re.MULTILINE)}
+        self.assertEqual(list(examples), ["zkCli.sh", "kazoo", "etcdctl", "conclave"])
+        self.hosts[1].file("the app/start.py").write_text(examples["kazoo"])
+        zkcli = 'zkCli.sh -client-configuration client.properties -server "$CONCLAVE_SERVERS"'
+        kazoo = "/usr/bin/python3 -c 'from start import zk; print(zk.get_children(\"{}\"))'"
+        for script, succeeds, expected in (
+            (examples["zkCli.sh"], True, "x509: CN=billing"), (examples["conclave"], True, "CN=billing"),
+            (examples["etcdctl"], True, "is healthy"), (kazoo.format("/billing"), True, "['plan']"),
+            ("etcdctl get /billing/plan", True, "monthly"), (f"{zkcli} create /other", False, "Insufficient permission"),
+            (kazoo.format("/"), False, "NoAuthError"), ("etcdctl put /other 1", False, "permission denied"),
+        ):
+            code, printed = self.as_billing(script)
+            self.assertIn(expected, without_connection_event(printed))
+            self.assertEqual(code == 0, succeeds, printed)
+
+    def monitor(self):
+        self.first.run("cp /usr/share/conclave/prometheus-alerts.yml /etc/prometheus")
+        self.assert_prometheus_sees_three(block("monitor", "job_name: conclave"), "conclave_serving")
+        self.assertIn("ConclaveDown", self.first.run("curl -fsS localhost:9090/api/v1/rules"))
+        self.first.run(block("monitor", "7000/readyz"))
+        self.first.run(block("troubleshoot", "why no-leader"))
+
+    def install_again(self):
+        host, install = self.hosts[1], "conclaved install cluster/s2.example.org --ssh s2.example.org"
+        process = host.run("cat /run/conclave.pid")
+        host.run("echo maxClientCnxns=70 >>/etc/conclave/conclave.cfg")
+        self.first.run(f"conclave cert renew s2.example.org; {install}")
+        await_success(host, "grep 'TLS keys read again' /var/log/conclave.journal")
+        self.assertEqual(host.run("grep -q Cnxns=70 /etc/conclave/conclave.cfg; cat /run/conclave.pid"), process)
+        self.assertIn("this machine is server 2", self.first.run("! " + install.replace("s2", "s3", 1)))
+        self.first.run("echo maxClientCnxns=80 >>cluster/s2.example.org/conclave.cfg")
+        self.assertIn("have changed both", self.first.run(f"! {install}"))
+        host.run("sed -i /Cnxns/d /etc/conclave/conclave.cfg")
+        self.first.run(install)
+        self.assertNotEqual(host.run("grep -q Cnxns=80 /etc/conclave/conclave.cfg; cat /run/conclave.pid"), process)
+        self.await_two_followers()
+
+    def use_another_authority(self):
+        self.first.run(block("secure", "openssl req") + "issue app DNS:app.invalid")
+        self.first.run(block("secure", "--client-ca"))
+        for each in self.hosts:
+            await_success(self.first, f"conclave -s s{each.number}.example.org:2281 --tls-ca cluster/operator/server-ca.crt "
+                                      "--tls-certificate app.crt --tls-key app.key set /app first")
 
     def replace_a_dead_server(self):
-        self.replace_the_third(3)
+        self.replace_the_third_machine(3)
+        self.first.run(block("members", "conclaved install"))
         self.assertEqual(self.first.run(block("members", "status -voters")), "voters 1,2,3\n")
         self.hosts[1].run("systemctl stop conclave")  # the new one must vote now
         await_success(self.first, "conclave set /app second")
         self.on_all("systemctl start conclave")
 
     def back_up_and_restore(self):
-        self.first.run("etcdctl get greeting")  # the read makes this server catch up
         self.assertIn("whole", self.first.run(block("backup", "--verify")))
-        self.first.run("PATH=/nowhere " + self.first.file("/etc/cron.d/conclave").read_text().partition(" root ")[2])
+        self.first.run("conclave backup --keep 7 copy")
         self.first.run("conclave set /app slip\n" + block("backup", "--subtree"))
         self.assertEqual(self.first.run("conclave sync /app >/dev/null; conclave get /app"), "second\n")
-        self.first.run("conclave set /app last; etcdctl get greeting")
+        self.first.run("conclave set /app last; conclave @default -s s1.example.org:2281 sync /")
         on(self.hosts[1:], "systemctl stop conclave")  # a lost majority
-        await_success(self.first, "! curl -fs http://127.0.0.1:2180/readyz")
+        await_success(self.first, f"! curl -fs {self.READY}")
         self.first.run(block("backup", "--verify"))
-        for each in self.hosts[1:]:
-            each.fetch(self.first, "/var/backups/conclave")
+        for each in self.hosts:
+            shutil.copytree(self.first.file("/var/backups/conclave"), each.file("/var/tmp/backup"))
+        self.on_all("systemctl start conclave")
+        self.first.run(block("secure", "cert revoke"))
+        self.assertNotEqual(self.as_billing("etcdctl get /billing/plan")[0], 0)
         on(self.hosts, block("backup", "systemctl stop conclave"))
-        on(self.hosts, block("backup", "conclave /etc/conclave/conclave.cfg"))
-        self.on_all(block("backup", "systemctl start conclave"))
-        self.assertEqual(self.first.run("conclave get /app; etcdctl get greeting"), "last\ngreeting\nhello\n")
-        self.await_two_followers()
+        on(self.hosts, block("backup", "conclaved restore /var/tmp"))
+        self.on_all(block("backup", "start conclave  "))
+        self.assertEqual(self.first.run("conclave get /app; conclave kv get /billing/plan"), "last\nmonthly\n")
+        self.assertEqual(self.as_billing("etcdctl get /billing/plan")[0], 0)
+        self.first.run("conclave cert list")
+        await_that(lambda: self.as_billing("etcdctl get /billing/plan")[0] != 0, "the revocation holds again")
+        self.first.run(block("backup", "--verify") + "conclave backup --keep 7 copy")
 
-    def upgrade(self):
-        self.hosts[1].run(block("upgrade", "dpkg-deb"))
-        self.await_two_followers()
 
-    def reconfigure(self):
+class WithoutInitTest(WithThreeServers):
+    def setUp(self):
+        super().setUp()
+        self.first.run(block("secure", "openssl req").replace("1 2 3", "1 2 3 4"))
+        self.plain = block("deploy", "server.1=")
+        self.secured = self.plain.replace("clientPort=2181\n", block("secure", "sslQuorum"))
+        self.prepare(self.hosts)
+
+    def test_an_ensemble_is_backed_up_secured_and_reconfigured(self):
+        self.restart_with(self.hosts, self.plain)
+        self.first.run("systemctl start conclave-backup; test -e /var/backups/conclave/backup.json")
+        self.restart_with(self.hosts, self.secured)
         self.on_all(block("members", "reconfigEnabled"))
+        self.write_profile()
         self.assertIn("server.4=", self.first.run(block("members", "reconfig -members")))
+
+    def test_a_dead_server_is_replaced_under_another_name(self):
+        self.restart_with(self.hosts, self.secured)
+        self.replace_the_third_machine(4)
+        self.prepare(self.hosts[2:])
+        for each in reversed(self.hosts):
+            self.restart_with([each], self.secured.replace("server.3=s3", "server.4=s4"), each.number != 4)
+        self.write_profile()
+        self.await_two_followers()
+
+    def prepare(self, hosts):
+        self.hand_out_certificates(each for each in hosts if each is not self.first)
+        on(hosts, "N=1; systemctl stop conclave; rm -r /var/lib/conclave/conclave; echo $N >/var/lib/conclave/myid\n"
+                  "cat s$N.key s$N.crt >server.pem; install -o conclave -m 0600 server.pem ca.crt /etc/conclave")
+
+    def restart_with(self, hosts, configuration, waits=True):
+        for each in hosts:
+            each.file("/etc/conclave/conclave.cfg").write_text(configuration)
+        on(hosts, "systemctl restart conclave")
+        await_ready(hosts if waits else [])
+
+    def write_profile(self):
+        servers = ",".join(f"s{each.number}.example.org:2281" for each in self.hosts)
+        self.first.run("mkdir -p .config/conclave")
+        self.first.file(".config/conclave/config").write_text(
+            f"[default]\nservers = {servers}\ntls-ca = ca.crt\ntls-certificate = root.crt\ntls-key = root.key\n")
 
 
 class ThreeMembersWithFlagsTest(WithHosts):

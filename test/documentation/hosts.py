@@ -5,6 +5,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+from harness.servers import await_that
 from harness.system.sandbox import Sandbox
 
 HERE = Path(__file__).resolve().parent
@@ -51,6 +52,8 @@ class Host(Sandbox):
                             "address", address, "netns", self.first_process], check=True)
             first.run(f"ip link set {port} master eth0 up")
         self.run(f"ip address add 10.0.0.{self.number}/24 dev eth0; ip link set eth0 up")
+        self.run(f"ssh --serve 10.0.0.{self.number} >/var/log/ssh.journal 2>&1 &")
+        await_that(lambda: ":22 " in self.run("ss --listening --tcp --numeric"), "the machine accepts ssh")
 
     def fetch(self, source, *paths):
         for path in paths:
