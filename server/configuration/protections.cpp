@@ -75,9 +75,36 @@ std::vector<dependent_setting> dependent_settings(const settings& values, const 
     return all;
 }
 
+/// Returns why requireAuthorization would not hold, or would lock the operator out; else nothing.
+std::string_view objection_to_authorization(const settings& values) {
+    const etcd_options& etcd = values.etcd;
+    const bool has_super_user = !values.super_digest.empty() || !values.sasl.super_users.empty() ||
+                                !values.sasl.super_password.empty() ||
+                                !values.core.authentication.x509_super_user.empty();
+    if (values.core.preparation.access.skip_acl) {
+        return "skipACL=yes opens all znodes; remove it";
+    }
+    if (!has_super_user && (!values.listeners.empty() || !values.secure_listeners.empty())) {
+        return "only a super user can grant znodes; set X509AuthenticationProvider.superUser";
+    }
+    const bool has_etcd_port = !etcd.listeners.empty() || !etcd.secure_listeners.empty();
+    if (has_etcd_port && (etcd.authentication == client_auth::none || !etcd.certificate_is_login)) {
+        return "etcd's user root would have no way to log in; set etcd.secureClientPort with "
+               "etcd.clientAuth=need";
+    }
+    return {};
+}
+
 } // namespace
 
 void check_protections(const settings& values, const origins& given, report& out) {
+    if (const std::string_view why = objection_to_authorization(values);
+        values.core.preparation.access.needs_grants && !why.empty()) {
+        out.error(
+            given.of("requireAuthorization"),
+            fmt::format("requireAuthorization cannot be used, because {}", why)
+        );
+    }
     for (const auto& [key, is_idle, cause] : dependent_settings(values, given)) {
         if (is_idle && given.has(key)) {
             out.error(

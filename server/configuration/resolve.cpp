@@ -384,12 +384,7 @@ private:
         settle_sasl(from_, out_);
         const tree::access_settings& acls = values_.core.preparation.access;
         values_.admin_access.authorization_required |= acls.needs_grants;
-        if (acls.skip_acl && acls.needs_grants) {
-            out_.error(
-                at("skipACL"),
-                "skipACL=yes contradicts requireAuthorization=true; remove one of them"
-            );
-        } else if (acls.skip_acl) {
+        if (acls.skip_acl) {
             out_.warn(at("skipACL"), "skipACL=yes: every client may read and change every node");
         }
         if (!values_.force_sync) {

@@ -118,7 +118,8 @@ key_topic authentication_keys(draft& into) {
          "reaches "
          "only the subtrees that conclave cert has granted to it. etcd authentication is enabled "
          "with the user root, and cannot be disabled. The admin endpoint serves only operators. "
-         "Set it on all servers."},
+         "Set it on all servers, with a super user and with certificate logins for etcd clients. "
+         "Removing it leaves etcd authentication enabled."},
         {yes_or_no("skipACL", access.skip_acl),
          "Ignore all ACLs (yes or no). Use this only to repair ACLs whose passwords are lost."},
         {java_flag("DigestAuthenticationProvider.enabled", access.digest_enabled),

@@ -3,8 +3,10 @@
 
 import base64
 import hashlib
+import os
 
 from harness import testbed
+from harness.certificates import Authority
 from harness.ensembles import Ensemble
 from harness.etcd.key_clients import Keys, Refused, open_port
 from harness.testbed import await_that
@@ -22,6 +24,12 @@ SUPER = {"DigestAuthenticationProvider.superDigest": digest_of("super:pass")}
 
 class WithLogins(testbed.TestCase):
 
+    def closing_settings(self):
+        """The etcd port also takes clients without TLS."""
+        authority = Authority(os.path.join(self.scratch, "tls"))
+        return {**SUPER, "requireAuthorization": "true", "etcd.clientAuth": "want", "etcd.portUnification": "true",
+                "ssl.keyStore.location": authority.issue("own") + ".pem", "ssl.trustStore.location": authority.certificate}
+
     def logged_in(self, node, name):
         made = self.session(node)
         made.must("auth", scheme="digest", auth=f"{name}:pass".encode())
@@ -32,14 +40,14 @@ class Grants(WithLogins):
 
     def setUp(self):
         super().setUp()
-        self.ensemble = Ensemble(self, {**SUPER, "requireAuthorization": "true"})
+        self.ensemble = Ensemble(self, self.closing_settings())
         open_port(*self.ensemble.nodes)
         node = self.ensemble.start().followers()[0]
         self.root, self.app = self.logged_in(node, "super"), self.logged_in(node, "app")
         self.grant = "/zookeeper/access/grants/digest:" + digest_of("app:pass").replace("/", "%2F")
         for path in ("/apps", "/apps/own", "/apps/other", "/apps/other/secret", "/zookeeper/access", "/zookeeper/access/grants"):
             self.root.must("create", path=path)
-        self.root.must("create", path=self.grant, data=b"/unused\r\n/apps/own\r\n")
+        self.root.must("create", path=self.grant, data=b"/shard10\r\n/apps/own\r\n")
 
     def test_a_client_reaches_only_its_subtree_although_all_acls_are_open(self):
         for op in ("create", "getData", "setData", "getChildren", "getACL", "delete"):
@@ -47,7 +55,8 @@ class Grants(WithLogins):
         for path in ("/apps/other", "/apps/other/secret", "/apps/other/missing", "/apps/own2", self.grant):
             for op in ("create", "exists", "getData", "setData", "getChildren", "getACL", "getAllChildrenNumber", "delete"):
                 self.assertEqual(self.app.call(op, path=path)["err"], NO_AUTH, (op, path))
-        self.assertEqual(self.app.call("create", path="/apps/own", flags=2)["err"], NO_AUTH)
+        for path in ("/apps/own", "/shard1"):
+            self.assertEqual(self.app.call("create", path=path, flags=2)["err"], NO_AUTH)
         self.assertEqual(self.app.call("create", path="/zookeeper/quota/apps")["err"], NO_AUTH)
         self.app.must("getData", path="/zookeeper/config")
 
@@ -71,6 +80,18 @@ class Grants(WithLogins):
         self.root.must("delete", path=self.grant)
         for op in ("getData", "setData"):
             self.assertEqual(self.app.call(op, path="/apps/own")["err"], NO_AUTH)
+
+    def test_a_refused_client_does_not_use_up_the_budget_of_others(self):
+        for path in ("/apps", "/apps/other"):
+            self.root.must("create", path="/zookeeper/quota" + path)
+        self.root.must("create", path="/zookeeper/quota/apps/other/zookeeper_limits", data=b"count=-1,bytes=-1=;byteRate=100")
+        for _ in range(100):
+            self.app.call("getData", path="/apps/other")
+            self.app.call("multiRead", ops=[("getData", {"path": "/apps/other"})] * 100)
+        self.root.start("exists", path="/apps/other")
+        self.root.start("ping")
+        # The server answers a ping ahead of a request that waits for a budget.
+        self.assertEqual(self.root.reply()["op"], "exists")
 
     def test_keys_need_a_login_from_the_first_start(self):
         for node in self.ensemble.nodes:
@@ -128,6 +149,8 @@ class Limits(WithLogins):
         keys.call("auth/user/add", name="root", password="pass")
         self.server.terminate()
         self.server.settings["requireAuthorization"] = "true"
+        self.assertIn("root would have no way to log in", self.server.refuses_to_start())
+        self.server.settings.update(self.closing_settings())
         self.server.start()
         keys.close()
         await_that(lambda: keys.call("auth/status").get("enabled"), "authentication is enabled")

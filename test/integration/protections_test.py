@@ -153,7 +153,8 @@ class Protections(WithKeys):
         self.assert_nodes_are_hidden(has_plain_port=False)
 
     def test_required_authorization_protects_everything(self):
-        self.restart_with({"requireAuthorization": "true"})
+        self.restart_with({**self.tls_settings(), "requireAuthorization": "true", "etcd.clientAuth": "want",
+                           "etcd.portUnification": "true", "DigestAuthenticationProvider.superDigest": "super:" + "A" * 27 + "="})
         self.assert_nodes_are_hidden()
         self.assert_keys_are_hidden([{}])
 

@@ -538,10 +538,21 @@ class ChangeTest(FleetTest):
         fleet.nodes[absent].kill()
         others = [each for each in (1, 2, 3) if each != absent]
         self.reconfig(fleet.client(*others), joining=fleet.line(4))  # it needs the new server for a quorum
-        fleet.nodes[others[0]].kill()
+        self.reconfig(fleet.client(*others), leaving=str(others[0]))
+        fleet.session(4).must("sync", path="/")
+        for each in others:  # only they could tell of the new server
+            fleet.nodes[each].kill()
         fleet.nodes[absent].launch()
-        fleet.nodes[absent].await_serving()  # three of four votes
-        self.assertEqual(ids_of(config_of(fleet.client(absent))), {1, 2, 3, 4})
+        fleet.nodes[absent].await_serving()
+        self.assertEqual(ids_of(config_of(fleet.client(absent))), {absent, others[1], 4})
+
+    def test_a_removed_server_gets_no_new_link_although_the_files_list_it(self):
+        fleet = self.servers
+        leader, removed = fleet.leader(), fleet.followers()[0]
+        self.reconfig(fleet.client(leader), leaving=str(removed))
+        fleet.nodes[removed].kill()
+        fleet.nodes[removed].launch()
+        fleet.nodes[removed].await_log(f"server {removed} gets no data, because server {leader} does not know it")
 
     def test_a_client_without_the_right_to_add_a_server_gets_it_no_data(self):
         fleet = self.servers

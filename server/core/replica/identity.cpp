@@ -2,6 +2,8 @@
 /// 5.4).
 #include "server/core/replica/replica.hpp"
 
+#include <conclave/signature.hpp>
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -33,6 +35,32 @@ cluster_standing replica::standing_towards(server_id peer) const {
         has_leader && !is_new() ? static_cast<std::uint32_t>(members_in_force().voter_count()) : 0,
         !is_new() && std::ranges::none_of(services_, &service::has_client_data),
         (seat != nullptr || member_changes_.lists(peer)) && !was_passed_over};
+}
+
+namespace {
+
+bytes mac_of_membership(const secret& key, server_id from, server_id to, zxid version) {
+    bytes message = "conclave membership";
+    jute::writer{message}(from, to, version);
+    const signature made = sign(key, message);
+    return {made.begin(), made.end()};
+}
+
+} // namespace
+
+std::optional<membership_proof> replica::proof_for(server_id peer) const {
+    const std::optional<secret> key = history_.password_key();
+    if (!key || members().find(self()) == nullptr || members().find(peer) == nullptr) {
+        return std::nullopt;
+    }
+    const zxid version = members().version();
+    return membership_proof{version, mac_of_membership(*key, self(), peer, version)};
+}
+
+bool replica::accepts(server_id peer, const membership_proof& shown) const {
+    const std::optional<secret> key = history_.password_key();
+    return key && shown.version > members().version() &&
+           equal_in_constant_time(shown.mac, mac_of_membership(*key, peer, self(), shown.version));
 }
 
 bool replica::has_history() const {

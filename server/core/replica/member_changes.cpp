@@ -18,6 +18,11 @@ std::ptrdiff_t unseen_count(const zab::membership& members) {
     });
 }
 
+/// It has no line then.
+bool ran_alone(const zab::membership& members) {
+    return members.members.size() == 1 && members.members.front().address.empty();
+}
+
 } // namespace
 
 void member_changes::on_applied(const zab::entry& committed, zxid known) {
@@ -60,11 +65,12 @@ void member_changes::send_logged_members(server_id to) {
     }
 }
 
-/// The lines of a named member are only its copy of an earlier membership.
+/// Files that do not decide the members may still list a server that has been removed.
 std::vector<bytes> member_changes::lines_of_outsider(server_id peer) const {
     std::vector<bytes> lines =
         newcomers_.lines_of(peer, core_->members().version(), host_.time_of_input().monotonic);
-    if (has_named_members(core_->members().stable)) {
+    const zab::membership& now = core_->members().stable;
+    if (!may_files_change(now) && !settings_.has_declared_members && !ran_alone(now)) {
         return lines;
     }
     std::vector<server_id> authors = core_->members().servers();
@@ -113,15 +119,6 @@ void member_changes::announce_members(bytes text) {
     announcement_ = std::move(text);
     warn_of_other_lines();
 }
-
-namespace {
-
-/// It has no line then.
-bool ran_alone(const zab::membership& members) {
-    return members.members.size() == 1 && members.members.front().address.empty();
-}
-
-} // namespace
 
 /// The configuration files decide until a client changes the members with `reconfig`: from then on
 /// the files may be out of date. A membership from the files has the first zxid of an epoch as its

@@ -205,6 +205,12 @@ public:
     /// Precondition: `start` was called.
     [[nodiscard]] cluster_standing standing_towards(server_id peer) const;
 
+    /// Nothing unless both servers are members. Precondition: `start` was called.
+    [[nodiscard]] std::optional<membership_proof> proof_for(server_id peer) const;
+
+    /// True if that server is a member of a newer membership than this one knows.
+    [[nodiscard]] bool accepts(server_id peer, const membership_proof& shown) const;
+
     /// Returns the oldest known epoch, if the history reaches further back and has a later one.
     /// After a takeover, this is the last epoch of the old servers.
     [[nodiscard]] std::optional<epoch> origin() const;

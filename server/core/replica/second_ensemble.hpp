@@ -28,6 +28,17 @@ struct cluster_standing {
     friend bool operator==(const cluster_standing&, const cluster_standing&) = default;
 };
 
+/// Shows that the sender holds the ensemble's data, and that it and the receiver are both in its
+/// newest membership. The receiver may have missed the change that added the sender.
+struct membership_proof {
+    zxid version;
+    bytes mac; ///< under the secret of the ensemble
+
+    static void fields(auto& archive, auto& record) { archive(record.version, record.mac); }
+
+    friend bool operator==(const membership_proof&, const membership_proof&) = default;
+};
+
 /// The handshake with another server has ended without a link.
 struct link_refusal {
     bool is_member = true; ///< it was dialed; a server that dials in can claim any id

@@ -226,7 +226,7 @@ public:
                 );
             }
             made_->step_count += granted - steps;
-            if (!read.context.budgets.empty()) {
+            if (!read.context.budgets.empty() && own.reaches(made_->path, access::reach::reading)) {
                 const std::size_t size = made_->reply.size() - size_before;
                 read.context.budgets.pay_answer(
                     made_->path, size, read.context.now, read.context.unpaid_size

@@ -189,8 +189,9 @@ void request_flow::reply_to_read(
     if (const std::size_t steps = read.node_steps + size / rows::sent_bytes_per_step; steps != 0) {
         spend(from, steps, header.type, body);
     }
-    if (!delays_.budgets().empty() &&
-        header.type != opcode::multi_read) { // that one pays by operation
+    // A multiRead pays by operation.
+    if (!delays_.budgets().empty() && header.type != opcode::multi_read &&
+        read.reaches(path_of_request(header.type, body), access::reach::reading)) {
         delays_.budgets().pay_answer(
             path_of_request(header.type, body), size, now_.monotonic, from.account.unpaid_size
         );

@@ -92,8 +92,11 @@ result<create_node> preparation::create(
         return unexpected{acl.error()};
     }
     // A sequential znode gets another name than the one that was asked for.
-    if (is_sequential(mode) ? !may_change(bytes{request.path} + '0', by)
-                            : !may_change(request.path, by)) {
+    const bool is_permitted =
+        is_sequential(mode) ? reaches(path::parent_of(request.path), access::reach::changing, by) &&
+                                  may_change(bytes{request.path} + '0', by)
+                            : may_change(request.path, by);
+    if (!is_permitted) {
         // Many clients create each ancestor of their path, and expect to hear that it exists.
         const bool is_there = !is_sequential(mode) &&
                               reaches(request.path, access::reach::existence, by) &&

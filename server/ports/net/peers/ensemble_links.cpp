@@ -103,6 +103,10 @@ void ensemble_links::adopt_cluster() {
     if (const std::optional<cluster_id> cluster = replica_.cluster()) {
         is_cluster_known_ = true;
         network_.set_standing([this](server_id peer) { return replica_.standing_towards(peer); });
+        network_.set_proofs(
+            {std::bind_front(&core::server::proof_for, &replica_),
+             std::bind_front(&core::server::accepts, &replica_)}
+        );
         network_.set_cluster(*cluster, replica_.origin());
     } else if (replica_.last_applied() > zxid{}) {
         network_.set_cluster(provisional_cluster(replica_.last_applied().in_epoch()));

@@ -34,7 +34,7 @@ public:
     /// The names and addresses under which that server is known; none if nobody lists it.
     [[nodiscard]] virtual std::vector<std::string> hosts_of(server_id peer) const = 0;
 
-    /// True if this server has no data to give away, and no other way to learn of that server.
+    /// True if that server is a member of which this one cannot have heard yet.
     [[nodiscard]] virtual bool may_learn_from(const peer_hello& from) const = 0;
 
     [[nodiscard]] virtual peer_refusal refusal_of_unlisted(const peer_hello& from) const = 0;

@@ -28,6 +28,7 @@ peer_hello peer_links::introduction_to(server_id addressee) const {
     if (standing_) {
         own.standing = standing_(addressee);
         own.began = own.standing->began;
+        own.proof = proofs_.make ? proofs_.make(addressee) : std::nullopt;
     }
     const auto lost = lost_.find(addressee);
     own.lost_link = lost == lost_.end() ? 0 : lost->second;
@@ -114,9 +115,11 @@ std::vector<std::string> peer_links::hosts_of(server_id peer) const {
     return hosts;
 }
 
-/// The flags of a first member that has lost its disk list none of the members that came later.
+/// The flags of a first member that has lost its disk list none of the members that came later, and
+/// it has no data to give away.
 bool peer_links::may_learn_from(const peer_hello& from) const {
-    return roster_.mark != cluster_mark{} && !cluster_ && from.cluster;
+    return (from.proof && proofs_.accepts && proofs_.accepts(from.server, *from.proof)) ||
+           (roster_.mark != cluster_mark{} && !cluster_ && from.cluster);
 }
 
 /// A named member is added before it gets data, so one that has data and no line was removed.

@@ -40,6 +40,14 @@ public:
     /// `source` is asked at each handshake.
     void set_standing(standing_source source) { standing_ = std::move(source); }
 
+    /// See `replica::proof_for` and `replica::accepts`.
+    struct proof_port {
+        std::function<std::optional<replica::membership_proof>(server_id)> make;
+        std::function<bool(server_id, const replica::membership_proof&)> accepts;
+    };
+
+    void set_proofs(proof_port port) { proofs_ = std::move(port); }
+
     /// Refuses a server whose data does not belong to this cluster.
     [[nodiscard]] std::optional<peer_refusal> objection_to_data(const peer_hello& from) const;
 
@@ -103,6 +111,7 @@ private:
     std::optional<unique_id> cluster_;
     std::optional<epoch> origin_;
     standing_source standing_;
+    proof_port proofs_;
     peer_roster roster_;
     std::function<bool()> is_serving_;
     std::function<bool()> is_leading_;

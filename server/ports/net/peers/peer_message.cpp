@@ -55,6 +55,14 @@ std::optional<replica::cluster_standing> decode_standing(jute::reader in) {
     return in.ok() ? std::optional{standing} : std::nullopt;
 }
 
+/// `in` is at the standing, which precedes the proof.
+std::optional<replica::membership_proof> decode_proof(jute::reader in) {
+    replica::cluster_standing skipped;
+    replica::membership_proof proof;
+    in(skipped, proof);
+    return in.ok() ? std::optional{std::move(proof)} : std::nullopt;
+}
+
 std::optional<peer_message> decode_hello(jute::reader in) {
     if (in.rest().substr(0, hello_magic.size()) != hello_magic) {
         return std::nullopt;
@@ -84,6 +92,7 @@ std::optional<peer_message> decode_hello(jute::reader in) {
     constexpr std::size_t beginning_size = 13;
     if (has_mark && in.rest().size() >= beginning_size) {
         hello.standing = decode_standing(in);
+        hello.proof = decode_proof(in);
         in(hello.began);
     }
     // Octets that follow are for newer versions.
@@ -132,7 +141,9 @@ public:
         archive_(hello.version_min, hello.version_max);
         const unique_id cluster = hello.cluster.value_or(unique_id{});
         transfer_body(archive_, hello, cluster);
-        if (hello.standing) {
+        if (hello.standing && hello.proof) {
+            archive_(hello.mark, *hello.standing, *hello.proof);
+        } else if (hello.standing) {
             archive_(hello.mark, *hello.standing);
         } else if (hello.began != replica::beginning{}) {
             archive_(hello.mark, hello.began);

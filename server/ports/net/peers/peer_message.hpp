@@ -30,6 +30,7 @@ struct peer_hello {
     cluster_mark mark{};
     replica::beginning began{};
     std::optional<replica::cluster_standing> standing{}; ///< extends `began`, since release 0.5.0
+    std::optional<replica::membership_proof> proof{};    ///< only behind `standing`
 
     friend bool operator==(const peer_hello&, const peer_hello&) = default;
 };

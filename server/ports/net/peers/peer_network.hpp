@@ -73,6 +73,8 @@ public:
         links_.set_standing(std::move(source));
     }
 
+    void set_proofs(peer_links::proof_port port) { links_.set_proofs(std::move(port)); }
+
     void set_serving(std::function<bool()> source) { links_.set_serving(std::move(source)); }
 
     void set_leading(std::function<bool()> source) { links_.set_leading(std::move(source)); }
