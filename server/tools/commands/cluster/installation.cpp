@@ -75,7 +75,10 @@ std::string merged_settings(const std::string& present, const std::string& offer
     return offered == baseline ? present : offered;
 }
 
-void check_same_server(const fs::path& id_file, const fs::path& folder) {
+void check_same_server(const fs::path& folder) {
+    const fs::path id_file =
+        fs::path{configuration::load(service_file(configuration_name)).values.data_directory} /
+        "myid";
     const auto id_in = [](const fs::path& file) {
         const std::string content = read_text(file);
         return text::printable(text::split(content, '\n').front());
@@ -109,6 +112,9 @@ install_service(const fs::path& folder, const configuration::settings& checked) 
     systemctl({"daemon-reload"});
     const fs::path file = service_file(configuration_name);
     const bool is_update = is_installed(folder);
+    if (is_update) {
+        check_same_server(folder);
+    }
     configuration_text next = read_configuration_text(folder / configuration_name);
     const std::string offered = with_service_data(next.settings);
     const std::string present = is_update ? read_configuration_text(file).settings : "";
@@ -116,9 +122,7 @@ install_service(const fs::path& folder, const configuration::settings& checked) 
     configuration::settings values = configuration::parse(next.whole(), file).values;
     values.server = checked.server;
     const fs::path data = values.data_directory;
-    if (is_update) {
-        check_same_server(data / "myid", folder);
-    } else {
+    if (!is_update) {
         retire_earlier_server(file, data);
     }
     // The stop comes first, so that a repetition after a failure still starts with the new files.
