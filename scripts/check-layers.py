@@ -90,7 +90,7 @@ MODULES = {
     "server/tools/zookeeper_scripts": ("zookeeper-scripts", "common maintenance zookeeper-import", "fmt json zlib os"),
     "server/tools/commands": (
         "commands",
-        "common files version configuration log sockets tls admin replica daemon etcd-directory takeover-guard maintenance "
+        "common files certificates version configuration log sockets tls admin replica daemon etcd-directory takeover-guard maintenance "
         "zookeeper-import takeover from-etcd remote preflight kerberos network authority",
         "fmt asio boost json cli11 os threads"),
     "server/daemon/takeover_guard": ("takeover-guard", "common sockets", "fmt os threads"),

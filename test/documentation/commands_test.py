@@ -305,7 +305,7 @@ class DayOneTest(WithThreeServers):
         self.assertEqual(host.run("grep -q Cnxns=70 /etc/conclave/conclave.cfg; cat /run/conclave.pid"), process)
         self.assertIn("this machine is server 2", self.first.run("! " + install.replace("s2", "s3", 1)))
         self.first.run("echo maxClientCnxns=80 >>cluster/s2.example.org/conclave.cfg")
-        self.assertIn("have changed both", self.first.run(f"! {install}"))
+        self.assertIn("has changed both", self.first.run(f"! {install}"))
         host.run("sed -i /Cnxns/d /etc/conclave/conclave.cfg")
         self.first.run(install)
         self.assertNotEqual(host.run("grep -q Cnxns=80 /etc/conclave/conclave.cfg; cat /run/conclave.pid"), process)

@@ -205,7 +205,11 @@ class Running(WithFolder):
         self.start(self.hosts[3:])
         self.await_voters("1,2,4")
         self.cert("revoke", self.hosts[2])
+        self.cert("revoke", self.cluster / self.hosts[0] / "server.pem", expect=2)
         self.run_program("conclaved", "backup", "--config", self.cluster / self.hosts[3] / "conclave.cfg", "--keep", "1", "copy")
+        revoked = (self.cluster / self.hosts[2] / "server.pem").read_text()
+        self.init(self.hosts[2])
+        self.assertNotEqual((self.cluster / self.hosts[2] / "server.pem").read_text(), revoked)
 
     def test_a_mistyped_host_is_replaced_before_the_first_start(self):
         self.init(*self.hosts[:3])

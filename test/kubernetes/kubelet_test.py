@@ -195,8 +195,8 @@ class KubeletTest(unittest.TestCase):
         self.upgrade(name="new")
         first, second = (Keys(self.get(f"service/{each}-conclave")["spec"]["clusterIP"]).call("maintenance/status")["header"]
                          for each in ("earlier", "new"))
-        for field in ("revision", "raft_term"):
-            self.assertGreater(int(second[field]), int(first[field]) + 1_000_000)
+        self.assertGreater(int(second["revision"]), int(first["revision"]) + 1_000_000)
+        self.assertGreater(int(second["raft_term"]), int(first["raft_term"]))  # a restore takes it from the clock
         self.assertIn(older, self.upgrade("restore.claim=conclave-backups", "restore.path=none", name="bad", check=False).stderr)
         self.assert_refused("would start it empty", "restore.claim=", "restore.path=latest", name="bad")
         self.helm("uninstall", "new", "--wait")

@@ -237,7 +237,8 @@ outcome<> renew(shell& in, const cluster_folder& cluster, const request& asked) 
     }
     if (!previous->is_revoked && !previous->has_expired()) {
         sentences += fmt::format(
-            "\nThe previous certificate stays valid until {}. To end it earlier: {} revoke {}",
+            "\nThe previous certificate stays valid until {}. Once the new one is in use, you can "
+            "end it: {} revoke {}",
             previous->expiry_date(),
             own_command(in),
             word_of(previous->file)
@@ -261,11 +262,17 @@ outcome<records> records_to_revoke(shell& in, const cluster_folder& cluster, con
             )
         );
     }
-    const certificate own =
-        authority::read_holder(cluster.client_credential(authority::operator_name));
-    const std::optional<authority::host> server = find_host(cluster, asked.target);
-    if ((server && server->is_member) ||
-        std::ranges::count(found, own.fingerprint, &certificate::fingerprint) != 0) {
+    const auto is_among_found = [&](const std::filesystem::path& file) {
+        const std::string fingerprint = authority::read_holder(file).fingerprint;
+        return std::ranges::count(found, fingerprint, &certificate::fingerprint) != 0;
+    };
+    const auto is_member_among_found = [&](const authority::host& each) {
+        const auto file = cluster.root() / each.name / authority::server_credential_name;
+        return each.is_member && (each.name == text::lower_case(asked.target) ||
+                                  (exists(file) && is_among_found(file)));
+    };
+    if (is_among_found(cluster.client_credential(authority::operator_name)) ||
+        std::ranges::any_of(cluster.hosts(), is_member_among_found)) {
         return misused(fmt::format(
             "the cluster needs the certificate of {0}: run {1} renew {0}, which shows how to "
             "revoke the previous one",

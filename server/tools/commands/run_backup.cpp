@@ -1,3 +1,4 @@
+#include "common/certificates/store_file.hpp"
 #include "server/tools/commands/all_commands.hpp"
 #include "server/tools/commands/backup_command.hpp"
 #include "server/tools/commands/command_parser.hpp"
@@ -182,8 +183,17 @@ bool apply_configuration(backup_arguments& to) {
         return false;
     }
     to.address = fmt::format("{}", fmt::join(own_admin_urls(read->values), ","));
+    const tls::settings& own = read->values.quorum_tls;
     if (to.keys.trusted.empty()) {
-        to.keys.trusted = read->values.quorum_tls.trust_store.location;
+        to.keys.trusted = own.trust_store.location;
+        to.keys.password = tls::password_of(own.trust_store);
+    }
+    if (read->values.admin_needs_client_auth && to.keys.certificate.empty()) {
+        to.keys.certificate = own.key_store.location;
+        to.keys.private_key = own.key_store.key_file;
+        if (std::string password = tls::password_of(own.key_store); !password.empty()) {
+            to.keys.password = std::move(password);
+        }
     }
     if (to.token_file.empty() && to.credentials_file.empty()) {
         to.token_file = read->values.admin_token_file;

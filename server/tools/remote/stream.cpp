@@ -83,7 +83,7 @@ SSL_CTX* tls_client::context() {
     const bool has_key_file = !files_.certificate.empty() && !files_.private_key.empty();
     const std::string& key = has_key_file ? files_.private_key : files_.certificate;
     try {
-        tls::set_up_client(made.get(), {files_.trusted, files_.certificate, key});
+        tls::set_up_client(made.get(), {files_.trusted, files_.certificate, key, files_.password});
     } catch (const std::runtime_error& problem) {
         throw stream_failure{kind::unusable_file, problem.what()};
     }

@@ -21,6 +21,7 @@ struct tls_files {
     std::string trusted;     ///< certificates of authorities; empty: those of the system
     std::string certificate; ///< of this client, with its chain
     std::string private_key; ///< empty: it is in `certificate`
+    std::string password{};  ///< of the files that need one
 };
 
 class stream_failure : public std::runtime_error {

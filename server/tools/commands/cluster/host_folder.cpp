@@ -104,6 +104,18 @@ bool update(const fs::path& file, const std::string& content) {
     return true;
 }
 
+/// A host that was removed and is added again may have a revoked certificate.
+bool has_usable_credential(const authority::cluster_folder& in, const fs::path& folder) {
+    const fs::path file = folder / authority::server_credential_name;
+    if (!exists(file)) {
+        return false;
+    }
+    const std::string fingerprint = authority::read_holder(file).fingerprint;
+    return std::ranges::none_of(in.certificates(), [&](const auto& each) {
+        return each.is_revoked && each.fingerprint == fingerprint;
+    });
+}
+
 } // namespace
 
 std::string configuration_text::whole() const {
@@ -128,7 +140,7 @@ bool write_host_folder(const authority::cluster_folder& in, const authority::hos
     const fs::path folder = in.root() / of.name;
     bool has_changed = false;
     authority::make_directory(folder);
-    if (!exists(folder / authority::server_credential_name)) {
+    if (!has_usable_credential(in, folder)) {
         in.issue_server(of.name, authority::usual_validity_days);
         has_changed = true;
     }

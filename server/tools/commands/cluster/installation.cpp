@@ -23,8 +23,8 @@ using maintenance::refuse;
 
 constexpr std::string_view service_directory = "/etc/conclave";
 
-/// The settings of the folder at the last installation. They show which side has changed since.
-constexpr std::string_view baseline_name = "conclave.cfg.installed";
+/// Of the copy of each file as the folder last had it. It shows which side has changed since.
+constexpr std::string_view baseline_suffix = ".installed";
 
 fs::path service_file(std::string_view name) {
     return fs::path{service_directory} / name;
@@ -60,15 +60,19 @@ std::string with_service_data(std::string settings) {
                : settings.replace(at, in_place.size(), "\ndataDir=/var/lib/conclave\n");
 }
 
+fs::path baseline_of(std::string_view name) {
+    return service_file(name) += baseline_suffix;
+}
+
 /// Keeps the changes that the operator has made on this machine, as dpkg does.
-std::string merged_settings(const std::string& present, const std::string& offered) {
-    const fs::path file = service_file(baseline_name);
+std::string merged(std::string_view name, const std::string& present, const std::string& offered) {
+    const fs::path file = baseline_of(name);
     const std::string baseline = exists(file) ? read_text(file) : present;
     if (offered != baseline && present != baseline && present != offered) {
         refuse(
-            "the settings have changed both in the host's folder and in {}, so nothing was "
-            "installed. Make the same changes in both files; {} has the settings before them",
-            service_file(configuration_name).string(),
+            "{} has changed both on this machine and in the host's folder, so nothing was "
+            "installed. Make the same changes in both files; {} has the content before them",
+            service_file(name).string(),
             file.string()
         );
     }
@@ -93,14 +97,43 @@ void check_same_server(const fs::path& folder) {
     }
 }
 
-void copy_files(const fs::path& folder, std::pair<uid_t, gid_t> user) {
-    // A new certificate may need a new CA, so the CAs come first.
-    for (const std::string_view each :
-         {authority::server_trust_name, authority::client_trust_name}) {
-        write_file(service_file(each), read_text(folder / each), {0644});
+struct tls_file {
+    std::string_view name;
+    bool is_secret = false;
+    std::string content{};
+
+    [[nodiscard]] bool differs() const {
+        return !exists(service_file(name)) || read_text(service_file(name)) != content;
     }
-    for (const std::string_view each : {authority::server_credential_name, authority::token_name}) {
-        write_file(service_file(each), read_text(folder / each), {0600, user});
+};
+
+/// A new certificate may need a new CA, so the CAs come first. The token is last.
+std::vector<tls_file> plan_files(const fs::path& folder, bool is_update) {
+    std::vector<tls_file> all{
+        {authority::server_trust_name},
+        {authority::client_trust_name},
+        {authority::server_credential_name, true},
+        {authority::token_name, true}};
+    for (tls_file& each : all) {
+        each.content = read_text(folder / each.name);
+        if (is_update && exists(service_file(each.name))) {
+            each.content = merged(each.name, read_text(service_file(each.name)), each.content);
+        }
+    }
+    return all;
+}
+
+void copy_files(
+    const std::vector<tls_file>& all, const fs::path& folder, std::pair<uid_t, gid_t> user
+) {
+    for (const tls_file& each : all) {
+        using authority::file_access;
+        write_file(
+            service_file(each.name),
+            each.content,
+            each.is_secret ? file_access{0600, user} : file_access{0644}
+        );
+        write_file(baseline_of(each.name), read_text(folder / each.name));
     }
 }
 
@@ -118,7 +151,8 @@ install_service(const fs::path& folder, const configuration::settings& checked) 
     configuration_text next = read_configuration_text(folder / configuration_name);
     const std::string offered = with_service_data(next.settings);
     const std::string present = is_update ? read_configuration_text(file).settings : "";
-    next.settings = is_update ? merged_settings(present, offered) : offered;
+    next.settings = is_update ? merged(configuration_name, present, offered) : offered;
+    const std::vector<tls_file> files = plan_files(folder, is_update);
     configuration::settings values = configuration::parse(next.whole(), file).values;
     values.server = checked.server;
     const fs::path data = values.data_directory;
@@ -126,9 +160,7 @@ install_service(const fs::path& folder, const configuration::settings& checked) 
         retire_earlier_server(file, data);
     }
     // The stop comes first, so that a repetition after a failure still starts with the new files.
-    const fs::path token = service_file(authority::token_name);
-    if (is_update && (next.settings != present || !exists(token) ||
-                      read_text(token) != read_text(folder / authority::token_name))) {
+    if (is_update && (next.settings != present || files.back().differs())) {
         systemctl({"stop", "conclave"});
     }
     authority::make_directory(service_directory, {0755});
@@ -141,10 +173,10 @@ install_service(const fs::path& folder, const configuration::settings& checked) 
     if (!is_update && exists(file)) {
         fs::rename(file, file.string() + ".before-install");
     }
-    copy_files(folder, user);
+    copy_files(files, folder, user);
     const authority::file_access shared_with_service{0640, std::pair{uid_t{0}, user.second}};
     write_file(file, next.whole(), shared_with_service);
-    write_file(service_file(baseline_name), offered);
+    write_file(baseline_of(configuration_name), offered);
     systemctl({"enable", "--quiet", "conclave"});
     systemctl({"enable", "--quiet", "--now", "conclave-backup.timer"});
     // A start waits for a leader, which the first servers of a new cluster do not have.
