@@ -4,9 +4,12 @@
 The test of the manual's commands covers `conclaved install`, which needs root.
 """
 
+import contextlib
+import http.client
 import json
 import os
 import shutil
+import ssl
 import subprocess
 from pathlib import Path
 
@@ -136,8 +139,16 @@ class Running(WithFolder):
                     "".join(each for each in "ab" if self.may(credential, "kv", "put", f"/{each}/key", "1")))
         await_that(lambda: rights() == (znodes, keys), f"{credential} has the znodes {znodes!r} and the keys {keys!r}")
 
+    def admin_status(self, credential, target):
+        context = ssl.create_default_context(cafile=self.cluster / "operator/server-ca.crt")
+        context.verify_flags |= ssl.VERIFY_X509_STRICT  # the default of Python 3.13
+        context.load_cert_chain(credential)
+        with contextlib.closing(http.client.HTTPSConnection(self.hosts[0], 2180, context=context)) as connection:
+            connection.request("GET", target)
+            return connection.getresponse().status
+
     def listed(self, name):
-        rows = map(json.loads, self.cert("list", "-o", "json").splitlines())
+        rows = json.loads(self.cert("list", "-o", "json"))
         return sorted((each["status"], each["znodes"], each["keys"]) for each in rows if each["name"] == name)
 
     def test_an_application_is_admitted_renewed_and_revoked(self):
@@ -148,7 +159,7 @@ class Running(WithFolder):
         self.cert("issue", "app", "--znodes", "/apps/a", "--znodes", "/apps/b/", "--keys", "/a/")
         first = shutil.copy(current, self.home / "first.pem")
         self.await_rights(first, "ab", "a")
-        self.assertFalse(self.may(first, "backup", self.home / "stolen"))
+        self.assertEqual([self.admin_status(first, each) for each in ("/livez", "/v1/ensemble", "/v1/backup")], [200, 401, 401])
         self.assertEqual([each for each in current.parent.iterdir() if each.stat().st_mode & 0o077], [])
 
         (current.parent / "keystore.p12").unlink()
