@@ -257,8 +257,8 @@ class DayOneTest(WithThreeServers):
         self.await_two_followers()
         for each in self.hosts:
             each.run("test -e /etc/systemd/system/timers.target.wants/conclave-backup.timer")
-            self.assertEqual(each.run("grep -rl 'PRIVATE KEY' /etc/conclave /tmp | xargs stat -c '%n %U %a'"),
-                             "/etc/conclave/server.pem conclave 600\n")
+            self.assertEqual(each.run("grep -rl 'PRIVATE KEY' /etc/conclave /tmp | sort | xargs stat -c '%n %U %a'"),
+                             "/etc/conclave/server.pem conclave 600\n/etc/conclave/server.pem.installed root 600\n")
             self.assertEqual(each.run("runuser -u conclave -- conclaved --check /etc/conclave/conclave.cfg >/dev/null"), "")
         self.assertNotIn(":2181", self.first.run("ss --listening --tcp --numeric"))
         for port in (2281, 2379):

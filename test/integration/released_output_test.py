@@ -13,7 +13,7 @@ from harness import testbed
 from transcripts import differences, records
 
 # Their output is help for people, or comes from servers that this test does not have.
-NOT_RECORDED = {"help", "completion", "mirror", "import-zookeeper"}
+NOT_RECORDED = {"help", "completion", "cert", "mirror", "import-zookeeper"}
 
 
 class ReleasedOutput(testbed.TestCase):
