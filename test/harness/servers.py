@@ -160,6 +160,7 @@ class Server:
             "snapCount": 1000000,
         }
         self.settings.update(settings or {})
+        self.environment = {}
         self.process = None
 
     @property
@@ -272,6 +273,8 @@ class ZooKeeper(Server):
             file.write(LOG4J)
         properties = [f"-D{key}={self.settings[key]}" for key in PLAIN_PROPERTIES if key in self.settings]
         return [
+            "env",
+            *(f"{name}={value}" for name, value in self.environment.items()),
             "java",
             "-Xmx256m",
             "-XX:+UseSerialGC",
