@@ -90,8 +90,8 @@ MODULES = {
     "server/tools/zookeeper_scripts": ("zookeeper-scripts", "common maintenance zookeeper-import", "fmt json zlib os"),
     "server/tools/commands": (
         "commands",
-        "common files certificates version configuration log sockets tls admin replica daemon etcd-directory takeover-guard maintenance "
-        "zookeeper-import takeover from-etcd remote preflight kerberos network authority",
+        "common files certificates version configuration log sockets tls admin replica daemon etcd-directory "
+        "takeover-guard maintenance zookeeper-import takeover from-etcd remote preflight kerberos network authority",
         "fmt asio boost json cli11 os threads"),
     "server/daemon/takeover_guard": ("takeover-guard", "common sockets", "fmt os threads"),
     "server/daemon/command_line": ("command-line", "common version configuration", "fmt os"),

@@ -244,7 +244,8 @@ std::string_view sentence_for(errc code) {
     case errc::bad_version:
         return "version mismatch: the node has another version (see stat)";
     case errc::no_auth:
-        return "permission denied: not permitted by the ACL; authenticate with addauth or --auth";
+        return "permission denied: not permitted by the ACL or by a grant of conclave cert; "
+               "authenticate with addauth or --auth";
     case errc::auth_failed:
         return "authentication failed: the server rejected these credentials";
     case errc::session_closed_require_auth:

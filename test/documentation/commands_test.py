@@ -277,7 +277,7 @@ class DayOneTest(WithThreeServers):
                     re.findall(r"^([\w.]+).*\n((?: {4}.*\n)+)", (folder / "README.txt").read_text(), re.MULTILINE)}
         self.assertEqual(list(examples), ["zkCli.sh", "kazoo", "etcdctl", "conclave"])
         self.hosts[1].file("the app/start.py").write_text(examples["kazoo"])
-        zkcli = 'zkCli.sh -client-configuration client.properties -server "$CONCLAVE_SERVERS"'
+        zkcli = 'zkCli.sh -client-configuration client.properties -server "$ZOOKEEPER_SERVERS"'
         kazoo = "/usr/bin/python3 -c 'from start import zk; print(zk.get_children(\"{}\"))'"
         for script, succeeds, expected in (
             (examples["zkCli.sh"], True, "x509: CN=billing"), (examples["conclave"], True, "CN=billing"),

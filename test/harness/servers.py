@@ -273,8 +273,7 @@ class ZooKeeper(Server):
             file.write(LOG4J)
         properties = [f"-D{key}={self.settings[key]}" for key in PLAIN_PROPERTIES if key in self.settings]
         return [
-            "env",
-            *(f"{name}={value}" for name, value in self.environment.items()),
+            *(["env", *(f"{name}={value}" for name, value in self.environment.items())] if self.environment else []),
             "java",
             "-Xmx256m",
             "-XX:+UseSerialGC",

@@ -187,7 +187,7 @@ class Changes(MemberCase):
         survivor.start()
         for each in dropped:
             self.assertEqual(each.await_exit(), 0)
-            self.assertIn(f"{REMOVED}, by etcdctl member remove or by another one that was started with --force-new-cluster", each.log())
+            self.assertIn(f"{REMOVED}, by etcdctl member remove or by another one that was started with --force", each.log())
         newcomer = self.member("newcomer")
         self.add(newcomer, [survivor])
         self.assertEqual((newcomer.start().get(b"key"), newcomer.get(b"later")), (b"x", b"x"))

@@ -3,7 +3,9 @@
 
 import base64
 import hashlib
+import http.client
 import os
+import ssl
 
 from harness import testbed
 from harness.certificates import Authority
@@ -26,7 +28,7 @@ class WithLogins(testbed.TestCase):
 
     def closing_settings(self):
         """The etcd port also takes clients without TLS."""
-        authority = Authority(os.path.join(self.scratch, "tls"))
+        self.authority = authority = Authority(os.path.join(self.scratch, "tls"))
         return {**SUPER, "requireAuthorization": "true", "etcd.clientAuth": "want", "etcd.portUnification": "true",
                 "ssl.keyStore.location": authority.issue("own") + ".pem", "ssl.trustStore.location": authority.certificate}
 
@@ -92,6 +94,22 @@ class Grants(WithLogins):
         self.root.start("ping")
         # The server answers a ping ahead of a request that waits for a budget.
         self.assertEqual(self.root.reply()["op"], "exists")
+
+    def test_a_server_that_is_cut_off_shows_no_keys(self):
+        """It may have missed a revocation."""
+        leader, (survivor, other) = self.ensemble.leader(), self.ensemble.followers()
+        context = ssl.create_default_context(cafile=self.authority.certificate)
+        context.load_cert_chain(self.authority.issue("root") + ".pem")
+        keys = Keys(survivor)
+        keys.connection = http.client.HTTPSConnection(testbed.LOOPBACK, survivor.settings["etcd.clientPort"], context=context)
+        self.addCleanup(keys.close)
+        keys.put(b"a", b"b")
+        self.assertEqual(keys.values(serializable=True), {b"a": b"b"})
+        for node in (leader, other):
+            node.kill()
+        await_that(lambda: not self.ensemble.mode(survivor), "the server has no leader")
+        with self.assertRaises(Refused):
+            keys.call_once("kv/range", {"key": b"a", "serializable": True})
 
     def test_keys_need_a_login_from_the_first_start(self):
         for node in self.ensemble.nodes:

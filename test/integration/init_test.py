@@ -160,6 +160,8 @@ class Running(WithFolder):
         first = shutil.copy(current, self.home / "first.pem")
         self.await_rights(first, "ab", "a")
         self.assertEqual([self.admin_status(first, each) for each in ("/livez", "/v1/ensemble", "/v1/backup")], [200, 401, 401])
+        self.cert("issue", "leaver", "--znodes", "/leaver")
+        self.assertTrue(self.may(self.cluster / "clients/leaver/client.pem", "rm", "-r", "/leaver"))
         self.assertEqual([each for each in current.parent.iterdir() if each.stat().st_mode & 0o077], [])
 
         (current.parent / "keystore.p12").unlink()

@@ -21,7 +21,8 @@ OWNER = b"owner:pass"
 QUERY = "?key=election/1&name=election&details&data&closed&streaming=true"
 RESETS = ("/commands/stat_reset", "/commands/connection_stat_reset")  # they erase what other routes are to show
 
-KEY_ROUTES = {"/v1/keys", "/v1/key-history", "/v1/key-locks", "/v1/leases", "/v1/leases/{id}", "/v1/why/key-lock", "/v1/key-export"}
+KEY_ROUTES = {"/v1/keys", "/v1/key-history", "/v1/key-locks", "/v1/leases", "/v1/leases/{id}", "/v1/why/key-lock",
+              "/v1/key-export"}
 NODE_ROUTES = {"/v1/znodes/{path}", "/v1/children/{path}", "/v1/locks", "/v1/sessions/{id}", "/v1/why/sessions", "/v1/top",
                "/v1/why/slow", "/metrics", "/commands/monitor", "/commands/dump", "/commands/watches",
                "/commands/watches_by_path"}
@@ -68,7 +69,7 @@ class Protections(WithKeys):
         return {"ssl.keyStore.location": authority.issue("own") + ".pem", "ssl.trustStore.location": authority.certificate}
 
     def plant_activity(self):
-        """What only the memory of a server holds: a watch, an ended session, and slow and frequent requests."""
+        """Adds the names that are only in memory: a watch, an ended session, and slow and frequent requests."""
         stream = Stream(self.port, "/v1/watch" + INNER, self.operator)
         self.addCleanup(stream.close)
         self.assertEqual(stream.next()[0], "ready")
@@ -88,7 +89,8 @@ class Protections(WithKeys):
     def revealing(self, marks, headers, methods=("GET",)):
         """The routes that show one of the marks to this caller."""
         return {route for method, route in doors.routes(self.port, self.operator) if method in methods and route not in RESETS
-                for port in (self.port, self.metrics_port) if doors.has_mark(self.ask_route(method, route, headers, port)[1], marks)}
+                for port in (self.port, self.metrics_port)
+                if doors.has_mark(self.ask_route(method, route, headers, port)[1], marks)}
 
     @staticmethod
     def marked(answers, marks):

@@ -23,7 +23,7 @@ zookeeper.ssl.trustStore.password={0}
 
 constexpr std::string_view shell_settings_text =
     R"sh(# Read this file in its own folder: . ./env.sh
-export CONCLAVE_SERVERS={}
+export ZOOKEEPER_SERVERS={}
 export ETCDCTL_ENDPOINTS={}
 export ETCDCTL_CACERT="$PWD/ca.crt" ETCDCTL_CERT="$PWD/client.crt" ETCDCTL_KEY="$PWD/client.key"
 
@@ -37,9 +37,9 @@ constexpr std::string_view instructions =
     R"(The credential of {0}, valid until {1}. Keep this folder secret.
 client.pem holds both client.key and client.crt. Run these examples in this folder.
 
-zkCli.sh (a Java application takes the lines of client.properties as -D options)
+zkCli.sh (in /usr/share/zookeeper/bin on Debian; Java takes client.properties as -D options)
     . ./env.sh
-    zkCli.sh -client-configuration client.properties -server "$CONCLAVE_SERVERS" whoami
+    zkCli.sh -client-configuration client.properties -server "$ZOOKEEPER_SERVERS" whoami
 
 kazoo
     from kazoo.client import KazooClient
@@ -49,11 +49,11 @@ kazoo
 
 etcdctl
     . ./env.sh
-    etcdctl endpoint health
+    etcdctl endpoint status
 
 conclave
     . ./env.sh
-    conclave --tls-ca ca.crt --tls-certificate client.pem whoami
+    conclave -s "$ZOOKEEPER_SERVERS" --tls-ca ca.crt --tls-certificate client.pem whoami
 )";
 
 } // namespace

@@ -237,8 +237,8 @@ outcome<> renew(shell& in, const cluster_folder& cluster, const request& asked) 
     }
     if (!previous->is_revoked && !previous->has_expired()) {
         sentences += fmt::format(
-            "\nThe previous certificate stays valid until {}. Once the new one is in use, you can "
-            "end it: {} revoke {}",
+            "\nThe previous certificate stays valid until {}. Once the new one is in use, "
+            "revoke it: {} revoke {}",
             previous->expiry_date(),
             own_command(in),
             word_of(previous->file)

@@ -143,7 +143,14 @@ outcome<> permission_check::make_probes() {
             return unexpected{node.error()};
         }
         if (is_hidden || (node && is_new(node->access, needed))) {
-            probes_.push_back({{step_that_needs(needed, path)}, errc::no_auth, about});
+            // A grant may cover a node, and none of its siblings.
+            const bool is_of_child = needed == permission::remove && path::parent_of(about) == path;
+            probes_.push_back(
+                {{is_of_child ? delete_step(about, impossible_version)
+                              : step_that_needs(needed, path)},
+                 errc::no_auth,
+                 about}
+            );
         }
     }
     return {};

@@ -10,11 +10,11 @@ namespace conclave::access {
 /// Each may do what those before it may.
 enum class role {
     anybody,
-    user,     ///< has given a name and a password, which anybody can make up
+    user,     ///< has given a name and a password, which any caller can make up
     operator_ ///< holds the token, or is a super user
 };
 
-/// What made an HTTP request, as far as a browser tells.
+/// The source of an HTTP request, as far as a browser tells.
 enum class provenance {
     direct,                ///< no browser, or a page of this server
     cross_site_navigation, ///< a link somewhere was followed: the page is shown, no script sees it
@@ -43,15 +43,15 @@ struct policy {
     bool are_keys_closed = false;
 };
 
-/// What an HTTP route needs.
+/// The right that an HTTP route needs.
 enum class operation {
-    unlisted,    ///< the route names no operation, so everybody is refused
+    unlisted,    ///< the route names no operation, so every caller is refused
     probe,       ///< is it alive, is it ready
     see_console, ///< the page itself, which holds no data
     read_metrics,
     read_status,      ///< commands, ensemble, sessions, configuration
     read_node,        ///< data, children, ACLs, watches; the ACLs apply in addition
-    reset_statistics, ///< what ZooKeeper's AdminServer lets everybody do
+    reset_statistics, ///< open to all, as in ZooKeeper's AdminServer
     write_node,       ///< the ACLs apply in addition
     back_up,          ///< the ACL of the root applies in addition
     operate,          ///< log level, sessions of others, leadership, members
@@ -83,7 +83,7 @@ enum class verdict {
 
 [[nodiscard]] bool is_super_user(const identities& who);
 
-/// What the peer port has established about a server that wants a link, and with it all data.
+/// The facts that the peer port has about a server that wants a link, and with it all data.
 struct peer {
     /// The membership, the server lines of a member or a permitted reconfiguration names its id.
     bool is_listed = false;

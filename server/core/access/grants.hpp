@@ -29,7 +29,7 @@ using data_source = function_ref<bytes_view(bytes_view path)>;
 /// "/zookeeper/access/grants/x509:CN=a%2Fb" for the subject "CN=a/b".
 [[nodiscard]] bytes path_of_grant(const identity& of);
 
-/// Without `needs_grants`, everybody reaches everything but `records_path`.
+/// Without `needs_grants`, every client reaches everything but `records_path`.
 [[nodiscard]] reach
 reach_of(const identities& who, bytes_view path, bool needs_grants, data_source data_of);
 

@@ -67,8 +67,10 @@ void member_changes::send_logged_members(server_id to) {
 
 /// Files that do not decide the members may still list a server that has been removed.
 std::vector<bytes> member_changes::lines_of_outsider(server_id peer) const {
-    std::vector<bytes> lines =
-        newcomers_.lines_of(peer, core_->members().version(), host_.time_of_input().monotonic);
+    std::vector<bytes> lines;
+    if (std::optional<bytes> told = newcomers_.newer_line_of(peer, core_->members().version())) {
+        lines.push_back(*std::move(told));
+    }
     const zab::membership& now = core_->members().stable;
     if (!may_files_change(now) && !settings_.has_declared_members && !ran_alone(now)) {
         return lines;
@@ -91,6 +93,7 @@ void member_changes::on_serving() {
 }
 
 void member_changes::on_tick(const std::map<server_id, std::uint16_t>& linked) {
+    newcomers_.review(core_->members(), host_.time_of_input().monotonic);
     if (const zxid logged = core_->members().version();
         std::exchange(told_version_, logged) != logged) {
         for (const auto& [peer, version] : linked) {

@@ -53,6 +53,8 @@ public:
 
     [[nodiscard]] newcomers& outsiders() { return newcomers_; }
 
+    [[nodiscard]] const newcomers& outsiders() const { return newcomers_; }
+
     /// See `replica::lines_of_outsider`.
     [[nodiscard]] std::vector<bytes> lines_of_outsider(server_id peer) const;
 

@@ -25,10 +25,9 @@ void newcomers::note_refusal(server_id of, time_point now) {
     }
 }
 
-bool newcomers::invite(const zab::membership& wanted, time_point now) {
-    std::erase_if(invited_, [now](const auto& each) {
-        return now - each.second.since > invitation_lifetime;
-    });
+bool newcomers::invite(
+    const zab::membership& wanted, function_ref<bool(server_id)> is_ready, time_point now
+) {
     bool waits = false;
     for (const zab::member& each : wanted.members) {
         auto found = invited_.find(each.id);
@@ -38,9 +37,24 @@ bool newcomers::invite(const zab::membership& wanted, time_point now) {
         if (is_asking && (found == invited_.end() || found->second.line != each.address)) {
             found = invited_.insert_or_assign(each.id, invitation{each.address, now}).first;
         }
-        waits |= found != invited_.end() && now - found->second.since < catch_up_wait_max;
+        waits |= found != invited_.end() && now - found->second.since < catch_up_wait_max &&
+                 !is_ready(each.id);
     }
     return waits;
+}
+
+void newcomers::review(const zab::membership_state& members, time_point now) {
+    std::erase_if(invited_, [&](const auto& each) {
+        return now - each.second.since > invitation_lifetime || members.find(each.first) != nullptr;
+    });
+}
+
+std::map<server_id, bytes> newcomers::invited() const {
+    std::map<server_id, bytes> lines;
+    for (const auto& [id, each] : invited_) {
+        lines.emplace(id, each.line);
+    }
+    return lines;
 }
 
 void newcomers::learn(zab::membership of_other) {
@@ -49,17 +63,9 @@ void newcomers::learn(zab::membership of_other) {
     }
 }
 
-std::vector<bytes> newcomers::lines_of(server_id peer, zxid own_version, time_point now) const {
-    std::vector<bytes> lines;
-    if (const auto found = invited_.find(peer);
-        found != invited_.end() && now - found->second.since <= invitation_lifetime) {
-        lines.push_back(found->second.line);
-    }
-    if (const zab::member* const told = newest_.find(peer);
-        told != nullptr && newest_.version > own_version) {
-        lines.push_back(told->address);
-    }
-    return lines;
+std::optional<bytes> newcomers::newer_line_of(server_id peer, zxid own_version) const {
+    const zab::member* const told = newest_.version > own_version ? newest_.find(peer) : nullptr;
+    return told != nullptr ? std::optional{told->address} : std::nullopt;
 }
 
 } // namespace conclave::replica

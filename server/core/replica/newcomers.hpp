@@ -5,11 +5,11 @@
 #include "server/core/zab/membership.hpp"
 
 #include <map>
-#include <vector>
+#include <optional>
 
 namespace conclave::replica {
 
-/// A link carries all data, so somebody with the right to do so must have named the server: a
+/// A link carries all data, so an authorized party must have named the server: a
 /// client in a reconfiguration, or another member in a membership that this server has missed.
 ///
 /// Owner: `member_changes`; core thread only.
@@ -18,17 +18,22 @@ public:
     /// That server has asked for a link in vain.
     void note_refusal(server_id of, time_point now);
 
-    /// Admits the servers of `wanted` that have just been refused, so that they can catch up.
-    /// @return true while a reconfiguration should wait for them
-    [[nodiscard]] bool invite(const zab::membership& wanted, time_point now);
+    /// Invites the servers of `wanted` that have just been refused, so that they can catch up.
+    /// @return true while a reconfiguration should wait for one that is not ready
+    [[nodiscard]] bool
+    invite(const zab::membership& wanted, function_ref<bool(server_id)> is_ready, time_point now);
+
+    /// Ends the invitations that are old, and those of servers that have become members.
+    void review(const zab::membership_state& members, time_point now);
+
+    /// The `server.N` lines of the invited servers, which this one dials.
+    [[nodiscard]] std::map<server_id, bytes> invited() const;
 
     /// Keeps the newest membership that another server has in its log.
     void learn(zab::membership of_other);
 
-    /// Returns the `server.N` lines by which that server is expected.
-    /// @param own_version  of the membership in the own log, which outdates what others have told
-    [[nodiscard]] std::vector<bytes>
-    lines_of(server_id peer, zxid own_version, time_point now) const;
+    /// Returns the `server.N` line of that server in a newer membership than `own_version`.
+    [[nodiscard]] std::optional<bytes> newer_line_of(server_id peer, zxid own_version) const;
 
 private:
     struct invitation {

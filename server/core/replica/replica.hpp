@@ -153,6 +153,11 @@ public:
         return member_changes_.lines_of_outsider(peer);
     }
 
+    /// See `newcomers::invited`.
+    [[nodiscard]] std::map<server_id, bytes> invited() const {
+        return member_changes_.outsiders().invited();
+    }
+
     // ---- queries ----
 
     [[nodiscard]] bool is_leading() const;

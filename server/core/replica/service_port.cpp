@@ -155,8 +155,13 @@ std::optional<zab::membership> service_port::with_quorum(zab::membership next) c
     return replica_.core_->could_decide(next) ? std::optional{std::move(next)} : std::nullopt;
 }
 
+/// A new server raises the quorum, so its storage must be in the change for its vote to count.
 bool service_port::invite(const zab::membership& wanted) {
-    return replica_.member_changes_.outsiders().invite(wanted, time_of_input().monotonic);
+    const bool has_quorum = with_quorum(wanted).has_value();
+    const auto is_ready = [&](server_id id) {
+        return has_quorum && replica_.core_->linked_storages().contains(id);
+    };
+    return replica_.member_changes_.outsiders().invite(wanted, is_ready, time_of_input().monotonic);
 }
 
 void service_port::propose_members(const write_request& asked, zab::membership next) {

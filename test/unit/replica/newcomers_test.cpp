@@ -18,21 +18,34 @@ TEST_CASE(
     using namespace std::chrono_literals;
     newcomers known;
     const zab::membership wanted = with_fourth_server({});
-    CHECK_FALSE(known.invite(wanted, 10s));
+    const auto waits = [&](time_point now, bool is_ready = false) {
+        return known.invite(
+            wanted, [=](server_id) { return is_ready; }, now
+        );
+    };
+    CHECK_FALSE(waits(10s));
     known.note_refusal(server_id{4}, 11s);
-    CHECK(known.lines_of(server_id{4}, {}, 11s).empty());
-    CHECK(known.invite(wanted, 12s));
-    CHECK_FALSE(known.invite(wanted, 15s));
-    CHECK(known.lines_of(server_id{4}, {}, 5min) == std::vector<bytes>{"four:2888:3888"});
-    CHECK(known.lines_of(server_id{4}, {}, 11min).empty());
+    CHECK(known.invited().empty());
+    CHECK(waits(12s));
+    CHECK_FALSE(waits(13s, true));
+    CHECK_FALSE(waits(15s));
+    known.review({}, 5min);
+    CHECK(known.invited().at(server_id{4}) == "four:2888:3888");
+    SECTION("the invitation expires") {
+        known.review({}, 11min);
+    }
+    SECTION("or the server has become a member, which can be removed again") {
+        known.review({wanted, {}, false}, 6min);
+    }
+    CHECK(known.invited().empty());
 }
 
 TEST_CASE("newcomers: the own log outdates what another member has told", "[replica]") {
     newcomers known;
     known.learn(with_fourth_server(zxid{7}));
     known.learn({zxid{6}, {}, {}});
-    CHECK(known.lines_of(server_id{4}, zxid{6}, {}).size() == 1);
-    CHECK(known.lines_of(server_id{4}, zxid{7}, {}).empty());
+    CHECK(known.newer_line_of(server_id{4}, zxid{6}) == "four:2888:3888");
+    CHECK_FALSE(known.newer_line_of(server_id{4}, zxid{7}));
 }
 
 } // namespace conclave::replica

@@ -52,12 +52,15 @@ void key_calls::admit(const kv::call& what, bool is_current, time_point now) {
 }
 
 /// A new member would say that no key exists, start a watch in the past, or send an empty snapshot.
-/// Status and its health checks must still answer.
+/// Status and its health checks must still answer. A closed store without a leader may have missed
+/// a revocation, so it shows nothing either.
 bool key_calls::awaits_first_data(const kv::call& what) const {
     const bool shows_state = what.what == method::range || what.what == method::range_stream ||
                              what.what == method::txn || what.what == method::watch ||
                              maintenance_.prefers_barrier(what);
-    return shows_state && host_.place().is_new && what.user != kv::server_caller;
+    const replica::ensemble_place place = host_.place();
+    return shows_state && (place.is_new || (settings_.requires_login && !place.is_serving())) &&
+           what.user != kv::server_caller;
 }
 
 void key_calls::admit_held(time_point now) {

@@ -38,7 +38,7 @@ bool proposer::awaits_newcomers(const replica::forwarded_request& request) const
         return false;
     }
     const auto wanted = members_after(lists, host_);
-    return wanted && !host_.with_quorum(*wanted) && host_.invite(*wanted);
+    return wanted && host_.invite(*wanted);
 }
 
 bool proposer::lets_anyone_reconfigure() const {

@@ -97,7 +97,7 @@ result<create_node> preparation::create(
                                   may_change(bytes{request.path} + '0', by)
                             : may_change(request.path, by);
     if (!is_permitted) {
-        // Many clients create each ancestor of their path, and expect to hear that it exists.
+        // Many clients create each ancestor of their path, and expect NodeExists.
         const bool is_there = !is_sequential(mode) &&
                               reaches(request.path, access::reach::existence, by) &&
                               look(request.path).exists;

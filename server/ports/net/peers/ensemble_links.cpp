@@ -33,13 +33,16 @@ bool serves_with_quorum(const core::server& server) {
     });
 }
 
+std::vector<peer_endpoint> endpoints_of_line(server_id of, const bytes& line) {
+    const auto server = parse_server(line);
+    return server ? endpoints_of(of, *server) : std::vector<peer_endpoint>{};
+}
+
 std::vector<std::string> hosts_in(server_id of, const std::vector<bytes>& lines) {
     std::vector<std::string> hosts;
     for (const bytes& line : lines) {
-        if (const auto server = parse_server(line)) {
-            for (const peer_endpoint& each : endpoints_of(of, *server)) {
-                add_once(hosts, each.host);
-            }
+        for (const peer_endpoint& each : endpoints_of_line(of, line)) {
+            add_once(hosts, each.host);
         }
     }
     return hosts;
@@ -74,9 +77,11 @@ void ensemble_links::start() {
 void ensemble_links::follow_members() {
     const zab::membership_state& members = replica_.members();
     const std::pair now{members.version(), members.is_joint};
-    if (now == followed_) {
+    std::map<server_id, bytes> invited = replica_.invited();
+    if (now == followed_ && invited == invited_) {
         return;
     }
+    invited_ = std::move(invited);
     followed_ = now;
     addresses_.follow(members);
     use_addresses();
@@ -92,7 +97,13 @@ void ensemble_links::use_addresses() {
     const zab::membership both = replica::both_sides_of(replica_.members());
     network_.set_roster(both.version, replica::config_text(both));
     network_.set_listeners(addresses_.listened());
-    network_.set_peers(addresses_.dialed());
+    std::vector<peer_endpoint> dialed = addresses_.dialed();
+    for (const auto& [id, line] : invited_) {
+        for (const peer_endpoint& each : endpoints_of_line(id, line)) {
+            add_once(dialed, each);
+        }
+    }
+    network_.set_peers(dialed);
 }
 
 /// A server without history belongs to no cluster, until it has applied the beginning of one.

@@ -75,6 +75,7 @@ private:
 
     peer_addresses addresses_;
     std::pair<zxid, bool> followed_; ///< the members that the network knows, and whether both sides
+    std::map<server_id, bytes> invited_; ///< as the network knows them
     core::server& replica_;
     std::function<replica::instant()> open_batch_;
     std::function<void()> keep_data_met_;

@@ -31,7 +31,7 @@ public:
     [[nodiscard]] virtual std::optional<peer_refusal> objection_to(const peer_hello& from
     ) const = 0;
 
-    /// The names and addresses under which that server is known; none if nobody lists it.
+    /// The names and addresses under which that server is known; none if no line lists it.
     [[nodiscard]] virtual std::vector<std::string> hosts_of(server_id peer) const = 0;
 
     /// True if that server is a member of which this one cannot have heard yet.

@@ -55,7 +55,7 @@ enum class refusal_code : std::uint16_t {
     id_in_use = 4, ///< by a live link with a server on another storage
     no_common_version = 5,
     already_linked = 6,    ///< nothing is wrong: another connection of the pair was faster
-    unlisted = 7,          ///< nobody has added the server
+    unlisted = 7,          ///< the server has not been added
     copied_storage = 8,    ///< two servers with one data directory
     wrong_certificate = 9, ///< for another host
     dropped = 10,          ///< the refusing server has dropped all other members since
