@@ -305,8 +305,7 @@ inline hand_made_peer linked_with(event_loop& loop, peer_server& two) {
     return peer;
 }
 
-/// A port of 127.0.0.1 where nobody listens.
-/// The port is free on all addresses, because some tests listen on all.
+/// Returns a port that is free on all addresses, because some tests listen on all.
 inline std::uint16_t port_without_listener(event_loop& loop) {
     net::tcp_acceptor acceptor{loop.context, {boost::asio::ip::address_v4::any(), 0}};
     return acceptor.local_endpoint().port();

@@ -1,8 +1,22 @@
 #include "server/ports/admin/view/visible_names.hpp"
 
+#include "server/core/replica/containment.hpp"
 #include "server/core/zookeeper/service/node_reading.hpp"
 
 namespace conclave::admin {
+
+namespace {
+
+/// The scrape that reports a corrupt checkpoint must not be the read that stops the server.
+errc check_listing(const zookeeper::service& of, const access::caller& by, bytes_view parent) {
+    try {
+        return zookeeper::check_reading(of.nodes(), {by.who, of.acl_settings()}, parent);
+    } catch (const rows::corrupt_state&) {
+        return errc::no_auth;
+    }
+}
+
+} // namespace
 
 visible_names::visible_names(const core::server& server, const access::caller& by)
     : service_(server.zookeeper())
@@ -22,10 +36,7 @@ bytes visible_names::part_of(bytes_view path) {
 }
 
 access::listing visible_names::list(bytes_view parent) const {
-    const errc answer =
-        shows_nodes_
-            ? zookeeper::check_reading(service_.nodes(), {by_.who, service_.acl_settings()}, parent)
-            : errc::no_auth;
+    const errc answer = shows_nodes_ ? check_listing(service_, by_, parent) : errc::no_auth;
     // The ACL of a deleted znode is unknown, but statistics may still hold the names below it.
     if (answer == errc::no_node && !service_.has_deleted_unreadable_node()) {
         return access::listing::no_node;
