@@ -12,6 +12,10 @@ struct dependent_setting {
     std::string_view key;
     bool is_idle;           ///< it asks for something that the other settings do not deliver
     std::string_view cause; ///< why that is so, and what to set
+
+    [[nodiscard]] std::string text() const {
+        return fmt::format("{0} has no effect, because {1}, or remove {0}", printable(key), cause);
+    }
 };
 
 constexpr std::string_view no_client_certificates =
@@ -32,17 +36,10 @@ std::vector<dependent_setting> dependent_settings(const settings& values, const 
         is_ensemble(values) && !values.quorum_uses_tls && !values.quorum_ports_are_unified;
     const bool has_other_schemes =
         values.enforce_auth_enabled && std::ranges::count(values.enforce_auth_schemes, "sasl") == 0;
-    std::vector<dependent_setting> all{
+    return {
         {"enforce.auth.schemes",
          has_other_schemes && values.session_requires_sasl,
          "sessionRequireClientSASLAuth=true replaces the list by sasl; turn that setting off"},
-        {"DigestAuthenticationProvider.superDigest",
-         !values.super_digest.empty() && !values.core.preparation.access.digest_enabled,
-         "no client can log in with a password; set DigestAuthenticationProvider.enabled=true"},
-        {"X509AuthenticationProvider.superUser",
-         !values.core.authentication.x509_super_user.empty() && !shows_certificates(values),
-         "ZooKeeper clients present no certificates; set secureClientPort with "
-         "ssl.clientAuth=need"},
         {"ssl.clientAuth", has_idle_trust, no_client_certificates},
         {"ssl.trustStore.location",
          has_idle_trust && etcd_has_tls && !given.has("etcd.clientAuth"),
@@ -69,6 +66,26 @@ std::vector<dependent_setting> dependent_settings(const settings& values, const 
          values.admin_enabled && values.admin_needs_client_auth && !values.admin_forces_https,
          "clients without TLS present no certificate; set admin.forceHttps=true"},
     };
+}
+
+/// A super user who cannot log in leaves nothing open, and ZooKeeper starts with one.
+std::vector<dependent_setting> super_users(const settings& values) {
+    std::vector<dependent_setting> all;
+    if (!values.super_digest.empty()) {
+        all.push_back(
+            {"DigestAuthenticationProvider.superDigest",
+             !values.core.preparation.access.digest_enabled,
+             "no client can log in with a password; set DigestAuthenticationProvider.enabled=true"}
+        );
+    }
+    if (!values.core.authentication.x509_super_user.empty()) {
+        all.push_back(
+            {"X509AuthenticationProvider.superUser",
+             !shows_certificates(values),
+             "ZooKeeper clients present no certificates; set secureClientPort with "
+             "ssl.clientAuth=need"}
+        );
+    }
     constexpr std::string_view no_sasl =
         "no client can log in with SASL; set java.security.auth.login.config to the JAAS file";
     for (const auto& [key, name] : values.sasl.super_users) {
@@ -80,9 +97,9 @@ std::vector<dependent_setting> dependent_settings(const settings& values, const 
 /// Returns why requireAuthorization would not hold, or would lock the operator out; else nothing.
 std::string_view objection_to_authorization(const settings& values) {
     const etcd_options& etcd = values.etcd;
-    const bool has_super_user = !values.super_digest.empty() || !values.sasl.super_users.empty() ||
-                                !values.sasl.super_password.empty() ||
-                                !values.core.authentication.x509_super_user.empty();
+    const bool has_super_user =
+        !values.sasl.super_password.empty() ||
+        std::ranges::count(super_users(values), false, &dependent_setting::is_idle) != 0;
     if (values.core.preparation.access.skip_acl) {
         return "skipACL=yes opens all znodes; remove it";
     }
@@ -107,12 +124,14 @@ void check_protections(const settings& values, const origins& given, report& out
             fmt::format("requireAuthorization cannot be used, because {}", why)
         );
     }
-    for (const auto& [key, is_idle, cause] : dependent_settings(values, given)) {
-        if (is_idle && given.has(key)) {
-            out.error(
-                given.of(key),
-                fmt::format("{0} has no effect, because {1}, or remove {0}", printable(key), cause)
-            );
+    for (const dependent_setting& each : dependent_settings(values, given)) {
+        if (each.is_idle && given.has(each.key)) {
+            out.error(given.of(each.key), each.text());
+        }
+    }
+    for (const dependent_setting& each : super_users(values)) {
+        if (each.is_idle) {
+            out.warn(given.of(each.key), each.text());
         }
     }
 }

@@ -10,7 +10,8 @@ namespace conclave::access {
 /// Each may do what those before it may.
 enum class role {
     anybody,
-    user,     ///< has given a name and a password, which any caller can make up
+    user, ///< has given a name and a password, which any caller can make up
+    // NOLINTNEXTLINE(readability-identifier-naming): the plain name is a keyword
     operator_ ///< holds the token, or is a super user
 };
 

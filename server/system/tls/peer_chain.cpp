@@ -5,6 +5,7 @@
 #include <openssl/ec.h>
 #include <openssl/sha.h>
 
+#include <algorithm>
 #include <array>
 
 namespace conclave::tls {
@@ -19,6 +20,7 @@ void free_parts(ASN1_SEQUENCE_ANY* all) {
 
 std::vector<certificate_pointer> share_all(const STACK_OF(X509) * all, X509* if_empty = nullptr) {
     std::vector<certificate_pointer> shared;
+    shared.reserve(static_cast<std::size_t>(std::max(sk_X509_num(all), 1)));
     for (int index = 0; index < sk_X509_num(all); ++index) {
         shared.push_back(share(sk_X509_value(all, index)));
     }

@@ -96,7 +96,7 @@ void revocations::replace(std::vector<std::string> fingerprints) {
 }
 
 void revocations::replace_lists(
-    const std::string& listener, std::shared_ptr<const revocation_lists> lists
+    const std::string& listener, const std::shared_ptr<const revocation_lists>& lists
 ) {
     std::unique_lock lock{mutex_};
     const auto previous = std::exchange(lists_[listener], lists); // it is freed without the mutex

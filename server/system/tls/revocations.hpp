@@ -45,7 +45,9 @@ public:
 
     /// Sets the CRLs of one listener. It looks at all connections, so it is not for the core
     /// thread.
-    void replace_lists(const std::string& listener, std::shared_ptr<const revocation_lists> lists);
+    void replace_lists(
+        const std::string& listener, const std::shared_ptr<const revocation_lists>& lists
+    );
 
     /// Whether `replace` has named one of these certificates.
     [[nodiscard]] bool contains(const peer_chain& chain) const;

@@ -110,7 +110,7 @@ answer take_snapshot(backup_directory& into, admin_client& from, std::size_t kep
     from.confirm_backup();
     // The data of a server without a leader may be older than an earlier backup.
     const bool deletes = kept_count > 0 && !from.lacks_leader();
-    const answer deleted = deletes ? delete_expired(into, kept_count) : answer{std::string{}};
+    answer deleted = deletes ? delete_expired(into, kept_count) : answer{std::string{}};
     if (!deleted) {
         return deleted;
     }

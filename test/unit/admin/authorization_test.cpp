@@ -13,8 +13,9 @@ namespace {
 
 using enum verdict;
 
-verdict
-decide(operation what, role by, access::policy policy, provenance from = provenance::direct) {
+verdict decide(
+    operation what, role by, const access::policy& policy, provenance from = provenance::direct
+) {
     return authorize(policy, {by, {}, from}, what);
 }
 

@@ -123,11 +123,6 @@ TEST_CASE("protection: a setting is refused until its other half is there", "[pr
         {"enforce.auth.schemes=digest",
          jaas + "sessionRequireClientSASLAuth=true",
          "sessionRequireClientSASLAuth=false"},
-        {"DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4=",
-         "DigestAuthenticationProvider.enabled=false",
-         "DigestAuthenticationProvider.enabled=true"},
-        {"X509AuthenticationProvider.superUser=CN=a", "", tls},
-        {"superUser.a=bob", "", jaas},
         {"ssl.clientAuth=need", stores, tls},
         {"ssl.trustStore.location=/t",
          "ssl.keyStore.location=/k\netcd.secureClientPort=2379",
@@ -155,7 +150,7 @@ TEST_CASE("protection: a setting is refused until its other half is there", "[pr
         return found;
     };
     for (const auto& [line, idle_with, completed_by] : halves) {
-        const std::string lines = line + '\n' + idle_with + '\n';
+        const std::string lines = std::string{line}.append("\n").append(idle_with).append("\n");
         CAPTURE(lines);
         const std::string key = line.substr(0, line.find('='));
         CHECK_THAT(errors_of(lines), Catch::StartsWith("zoo.cfg:4: error: " + key + " has no eff"));
@@ -178,6 +173,13 @@ TEST_CASE("protection: a Java class that checks certificates is refused", "[prot
     CHECK_FALSE(parse_line("ssl.authProvider=own").usable());
     CHECK_FALSE(parse_line("ssl.context.supplier.class=a.B").usable());
     CHECK_FALSE(parse_line("ssl.quorum.context.supplier.class=a.B").usable());
+}
+
+TEST_CASE("protections: a super user who cannot log in is only a warning", "[configuration]") {
+    const auto found = parse_line("X509AuthenticationProvider.superUser=CN=a").diagnostics;
+    REQUIRE(found.size() == 1);
+    CHECK(found.front().level == severity::warning);
+    CHECK_THAT(found.front().text, Catch::Contains("superUser has no effect"));
 }
 
 } // namespace
