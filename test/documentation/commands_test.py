@@ -281,7 +281,7 @@ class DayOneTest(WithThreeServers):
         kazoo = "/usr/bin/python3 -c 'from start import zk; print(zk.get_children(\"{}\"))'"
         for script, succeeds, expected in (
             (examples["zkCli.sh"], True, "x509: CN=billing"), (examples["conclave"], True, "CN=billing"),
-            (examples["etcdctl"], True, "is healthy"), (kazoo.format("/billing"), True, "['plan']"),
+            (examples["etcdctl"], True, "https://s3.example.org:2379, "), (kazoo.format("/billing"), True, "['plan']"),
             ("etcdctl get /billing/plan", True, "monthly"), (f"{zkcli} create /other", False, "Insufficient permission"),
             (kazoo.format("/"), False, "NoAuthError"), ("etcdctl put /other 1", False, "permission denied"),
         ):
