@@ -937,6 +937,16 @@ class OverTls(BackupTest):
         self.assertEqual(code, 0, text)
         self.assertIn("verified", text)
 
+    def test_the_configuration_file_supplies_the_stores_and_their_passwords(self):
+        authority = Authority(os.path.join(self.scratch, "keys"))
+        node = self.server(**{
+            "admin.serverPort": free_port(), "admin.forceHttps": "true", "admin.needClientAuth": "true",
+            "ssl.quorum.keyStore.location": authority.issue("server") + ".p12", "ssl.quorum.keyStore.password": authority.password,
+            "ssl.quorum.trustStore.location": authority.trust_p12, "ssl.quorum.trustStore.password": authority.password})
+        code, text = conclaved("backup", "--config", node.write_configuration(), self.backup)
+        self.assertEqual(code, 0, text)
+        self.assertIn("verified", text)
+
     def test_a_certificate_for_another_host_is_refused(self):
         authority = Authority(os.path.join(self.scratch, "keys"))
         own = authority.issue("server", alternative_names="DNS:elsewhere.example")
