@@ -50,16 +50,18 @@ jute::reader call(bench::connection& on, opcode type, const auto&... fields) {
 }
 
 void log_in(bench::connection& on, sasl::exchange&& login) {
-    std::optional<bytes_view> token = "";
+    bytes_view token;
     while (true) {
-        const sasl::outcome made = login.next(token.value_or(""));
+        const sasl::outcome made = login.next(token);
         if (!made) {
             throw std::runtime_error{made.error()};
         }
         if (made->is_complete) {
             return;
         }
-        call(on, opcode::sasl, *made->token)(token);
+        std::optional<bytes_view> answer;
+        call(on, opcode::sasl, *made->token)(answer);
+        token = answer.value_or(bytes_view{});
     }
 }
 
