@@ -87,6 +87,20 @@ TEST_CASE("lease_registry: a renewal gives the full time from its arrival", "[re
     CHECK(leases.expired(never_postponed, 19s - 1ms).empty());
 }
 
+TEST_CASE("lease_registry: a question waits for one withdrawal at most", "[replica][lease]") {
+    etcd::lease_registry leases = with_checkpoint();
+    REQUIRE(ask(leases, renewal(1), 41s).empty());
+    leases.on_checkpoints(leases.take_checkpoints(always, 41s), epoch{1});
+    if (GENERATE(true, false)) {
+        CHECK(leases.take_checkpoints(always, 80s).checkpoints.empty());
+    }
+    leases.assign_barrier(2);
+    CHECK(leases.take_checkpoints(always, 81s).checkpoints.empty());
+    leases.receive(follower, renewal(3), 82s);
+    CHECK(leases.answer(2, 82s).size() == 1);
+    CHECK(leases.take_checkpoints(always, 120s).checkpoints.size() == 1);
+}
+
 TEST_CASE("lease_registry: a question does not renew", "[replica][lease]") {
     etcd::lease_registry leases = in_first_epoch();
     leases.open({lease, 10}, 0s);

@@ -92,6 +92,7 @@ void lease_registry::spare(kv::lease_id which, replica::time_point now) {
 void lease_registry::ask_again_about(kv::lease_id which) {
     while (const auto waiting = awaiting_entry_.extract(which)) {
         unasked_.push_back(waiting.mapped());
+        unasked_.back().has_awaited_entry = true;
     }
 }
 
@@ -173,6 +174,29 @@ std::vector<lease_registry::addressed_answers> lease_registry::answer_renewals(
         std::erase_if(confirmed->second, try_answer);
     }
     return answers;
+}
+
+/// A question that has waited for one withdrawal must not meet the next one. With slow commits,
+/// that could go on forever.
+lease_checkpoint_request lease_registry::take_checkpoints(
+    function_ref<bool(kv::lease_id)> may_have_one, replica::time_point now
+) {
+    std::set<kv::lease_id> awaited;
+    const auto note = [&awaited](const std::vector<asked_lease>& questions) {
+        for (const asked_lease& each : questions) {
+            if (each.has_awaited_entry) {
+                awaited.insert(kv::lease_id{each.what.lease});
+            }
+        }
+    };
+    note(unasked_);
+    for (const auto& [token, questions] : asked_) {
+        note(questions);
+    }
+    const auto may_get_one = [&](kv::lease_id each) {
+        return !awaited.contains(each) && may_have_one(each);
+    };
+    return checkpoints_.take_due(leases_, may_get_one, now);
 }
 
 std::optional<replica::time_point> lease_registry::next_deadline(const replica::expiry_delay& by

@@ -97,9 +97,7 @@ public:
 
     /// See `lease_checkpoints::take_due`.
     [[nodiscard]] lease_checkpoint_request
-    take_checkpoints(function_ref<bool(kv::lease_id)> may_have_one, replica::time_point now) {
-        return checkpoints_.take_due(leases_, may_have_one, now);
-    }
+    take_checkpoints(function_ref<bool(kv::lease_id)> may_have_one, replica::time_point now);
 
     /// When `expired` or `take_checkpoints` may have a result.
     [[nodiscard]] std::optional<replica::time_point> next_deadline(const replica::expiry_delay& by
@@ -110,6 +108,7 @@ private:
         server_id from;
         epoch in;
         lease_question what;
+        bool has_awaited_entry = false;
     };
 
     void ask_again_about(kv::lease_id which);
