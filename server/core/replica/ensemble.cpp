@@ -65,7 +65,9 @@ void replica::on_link_refused(server_id peer, link_refusal why, instant now) {
 void replica::on_peer_traffic(server_id from, std::size_t size, time_point waited, instant now) {
     now_ = now;
     core_->advance(now.monotonic, now.wall_ms);
-    core_->note_traffic(from);
+    if (!survey_.is_blocked_by_padding(from)) {
+        core_->note_traffic(from);
+    }
     measure_arrival(from, size, waited);
     pump();
 }

@@ -14,6 +14,7 @@ using std::chrono::seconds;
 constexpr std::uint32_t padding_size_min = std::uint32_t{4} << 10U;
 constexpr std::uint32_t padding_size_max = std::uint32_t{1} << 20U;
 constexpr milliseconds measurable_time{100};
+constexpr seconds padding_time_max{4};
 
 /// Above this, a result says more about the CPU of the receiver than about the link.
 constexpr std::uint64_t rate_max = 32'000'000;
@@ -73,7 +74,7 @@ link_survey::on_padding(server_id from, const padding_message& what) {
         measured.padding_began = now;
         return std::nullopt;
     }
-    const time_point took = now - measured.padding_began;
+    const time_point took = now - std::exchange(measured.padding_began, {}).value_or(now);
     measured.received_size -= std::min<std::uint64_t>(size, measured.received_size);
     if (took < measurable_time && size < padding_size_max) {
         host_.send(from, encode_message(probe_message{static_cast<std::uint32_t>(4 * size)}));
@@ -106,6 +107,12 @@ link_survey::on_arrival(server_id from, std::size_t size, time_point waited, tim
 time_point link_survey::message_time(server_id from) const {
     const auto found = links_.find(from);
     return found == links_.end() ? time_point{} : found->second.arrivals.message_time();
+}
+
+bool link_survey::is_blocked_by_padding(server_id from) const {
+    const auto found = links_.find(from);
+    return found != links_.end() && found->second.padding_began &&
+           host_.time_of_input().monotonic - *found->second.padding_began > padding_time_max;
 }
 
 bool link_survey::is_under_way() const {

@@ -51,6 +51,10 @@ public:
     /// For how long the unfinished message of that peer has been arriving.
     [[nodiscard]] time_point message_time(server_id from) const;
 
+    /// True if padding of that peer has been arriving for seconds. Its size was chosen for a link
+    /// that has collapsed since, so it may keep all messages back for minutes.
+    [[nodiscard]] bool is_blocked_by_padding(server_id from) const;
+
     /// True for some seconds after this or another server has found that writes are late.
     [[nodiscard]] bool is_under_way() const;
 
@@ -60,7 +64,7 @@ private:
         std::optional<time_point> measured_at;
         std::uint64_t capacity = 0; ///< as measured then
         bool is_probed = false;
-        time_point padding_began{};
+        std::optional<time_point> padding_began{}; ///< until the padding has arrived
         arrival_meter arrivals{};
     };
 

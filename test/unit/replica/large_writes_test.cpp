@@ -35,6 +35,28 @@ TEST_CASE("large writes: all servers tolerate a longer silence, for a while", "[
     CHECK(count_serving_after_silence() == 0);
 }
 
+TEST_CASE("large writes: a long message is a sign of life, unless it is padding", "[replica]") {
+    test::replica_ensemble all{3};
+    for (const std::uint32_t each : {1, 2, 3}) {
+        all.start(each);
+    }
+    const server_id leader{all.elect()};
+    test::replica_driver& follower = all[leader.value % 3 + 1];
+    const auto receive = [&](const auto& message) {
+        REQUIRE(follower.server().on_peer_frame(leader, encode_message(message), follower.now()));
+    };
+    const bool is_padding = GENERATE(true, false);
+    if (is_padding) {
+        receive(probe_message{4096, true});
+        receive(padding_message{});
+    }
+    for (int count = 0; count < 70; ++count) {
+        follower.advance(100ms);
+        follower.server().on_peer_traffic(leader, 200, 100ms, follower.now());
+    }
+    CHECK(follower.server().is_serving() != is_padding);
+}
+
 TEST_CASE("large writes: only a new link makes a follower repeat a write", "[replica]") {
     test::replica_ensemble all{3};
     for (const std::uint32_t each : {1, 2, 3}) {
