@@ -339,6 +339,7 @@ private:
     [[nodiscard]] bool should_campaign();
     [[nodiscard]] bool quorum_is_looking() const;
     [[nodiscard]] bool may_bootstrap();
+    [[nodiscard]] bool has_slow_backlog() const;
     [[nodiscard]] bool leaves_it_to_others() const;
     [[nodiscard]] bool is_own_turn() const;
     [[nodiscard]] bool could_win(zxid last) const;

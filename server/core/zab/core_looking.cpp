@@ -85,6 +85,8 @@ void core::send_status(server_id to, bool wants_answer) {
         what.leader_silence_ms = in_milliseconds(now_ - following_.leader_contact);
     } else if (role_ == role::looking && unsent_vote_) {
         what.epoch_led = unsent_vote_->asked.to;
+    } else if (role_ == role::looking && has_slow_backlog()) {
+        what.epoch_led = epoch{what.promised.value + 1}; // see `is_writing_vote`
     }
     send(to, what);
 }
@@ -119,7 +121,14 @@ void core::on(server_id from, const status_message& what) {
         note_seen(what.promised);
         last_statuses_[from] = {what, now_};
     }
-    if (role_ != role::looking) {
+    // After a slow link, a status may show a server that has been elected since. A campaign that
+    // counted on its vote would only force it into the next epoch.
+    const auto shows_later_election = [&](const auto& each) {
+        const status_message* const other = recent_status(each.first);
+        return each.first != from && other != nullptr && other->leader == from &&
+               other->epoch_led > what.promised;
+    };
+    if (role_ != role::looking || std::ranges::any_of(looking_.statuses, shows_later_election)) {
         return;
     }
     looking_.statuses[from] = {what, now_};
@@ -179,8 +188,8 @@ bool core::should_campaign() {
     if (now_ < next_campaign_ || stands_aside() || !may_lead(settings_.self)) {
         return false;
     }
-    if (durable_promise() < promised_.to) {
-        return false; // another vote would only queue up behind the one that is being written
+    if (durable_promise() < promised_.to || has_slow_backlog()) {
+        return false; // a vote would only queue up behind the records that are being written
     }
     if (history_.last().at == zxid{} && !may_begin_without_data()) {
         return false;
@@ -207,6 +216,11 @@ bool core::should_campaign() {
         return false;
     }
     return !leaves_it_to_others() && is_own_turn() && !waits_for_candidate();
+}
+
+/// The status omits entries that are not durable, but they make this server refuse a candidate.
+bool core::has_slow_backlog() const {
+    return own_pace() != pace::keeps_up && durable() < history_.last().at;
 }
 
 /// Whether a quorum is looking for a leader and could vote for this server.

@@ -57,6 +57,29 @@ TEST_CASE("election: the newest history leads, whatever the priority", "[zab][el
     CHECK(servers.agree() == "");
 }
 
+TEST_CASE("election: a delayed status of the leader causes no campaign", "[zab][election]") {
+    ensemble servers{voters(3)};
+    servers.begin();
+    servers.restart(1);
+    servers.restart(2);
+    REQUIRE(servers.elect() == "");
+    REQUIRE(servers.agree() == "");
+    const std::uint32_t leader = servers.leader();
+    const std::uint32_t left_out = leader % 3 + 1;
+    const epoch led = servers[leader].current_epoch();
+    status_message delayed;
+    delayed.in = role::looking;
+    delayed.storage = servers[leader].members().find(server_id{leader})->storage;
+    delayed.promised = epoch{led.value - 1};
+    servers.hold(leader, left_out);
+    servers.run_for(milliseconds{1500});
+
+    servers.run_for(milliseconds{5000}, [&] { servers.forge(leader, left_out, delayed); });
+
+    CHECK(servers[left_out].promised().to == led);
+    CHECK(servers[leader].current_epoch() == led);
+}
+
 TEST_CASE("election: what a voter denies", "[zab][election]") {
     ensemble servers{voters(3)};
     servers.begin();

@@ -69,6 +69,23 @@ TEST_CASE("2.12: a slow leader hands over once, and then ranks last", "[zab][ele
     CHECK(servers.leader() > 1);
 }
 
+TEST_CASE("2.12: no candidate counts on a slow disk with a backlog", "[zab][election]") {
+    ensemble servers{voters(3)};
+    servers.begin();
+    const epoch first = servers[1].current_epoch();
+    servers.hold_disk(3);
+    servers.write("one");
+    servers.run_for(3s);
+    servers.hold(1, 2);
+    servers.write("two");
+    servers.crash(1);
+    servers.run_for(5s);
+    CHECK(servers[2].promised().to == first);
+    servers.release_disk(3);
+    CHECK(servers.elect().empty());
+    CHECK(servers.leader() == 3);
+}
+
 TEST_CASE("2.12: equally slow disks cause no election", "[zab][election]") {
     ensemble servers{voters(3)};
     servers.begin();
