@@ -941,8 +941,9 @@ class OverTls(BackupTest):
         authority = Authority(os.path.join(self.scratch, "keys"))
         node = self.server(**{
             "admin.serverPort": free_port(), "admin.forceHttps": "true", "admin.needClientAuth": "true",
-            "ssl.quorum.keyStore.location": authority.issue("server") + ".p12", "ssl.quorum.keyStore.password": authority.password,
-            "ssl.quorum.trustStore.location": authority.trust_p12, "ssl.quorum.trustStore.password": authority.password})
+            "ssl.quorum.keyStore.location": authority.issue("server") + ".p12",
+            "ssl.quorum.trustStore.location": authority.trust_p12,
+            "ssl.quorum.keyStore.password": authority.password, "ssl.quorum.trustStore.password": authority.password})
         code, text = conclaved("backup", "--config", node.write_configuration(), self.backup)
         self.assertEqual(code, 0, text)
         self.assertIn("verified", text)

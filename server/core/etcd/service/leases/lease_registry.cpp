@@ -177,7 +177,7 @@ std::vector<lease_registry::addressed_answers> lease_registry::answer_renewals(
 }
 
 /// A question that has waited for one withdrawal must not meet the next one. With slow commits,
-/// that could go on forever.
+/// that could repeat forever.
 lease_checkpoint_request lease_registry::take_checkpoints(
     function_ref<bool(kv::lease_id)> may_have_one, replica::time_point now
 ) {
