@@ -90,15 +90,24 @@ TEST_CASE("lease_registry: a renewal gives the full time from its arrival", "[re
 TEST_CASE("lease_registry: a question waits for one withdrawal at most", "[replica][lease]") {
     etcd::lease_registry leases = with_checkpoint();
     REQUIRE(ask(leases, renewal(1), 41s).empty());
+    REQUIRE(ask(leases, {epoch{1}, {{2, lease.value, false}}}, 41s).empty());
     leases.on_checkpoints(leases.take_checkpoints(always, 41s), epoch{1});
-    if (GENERATE(true, false)) {
-        CHECK(leases.take_checkpoints(always, 80s).checkpoints.empty());
-    }
-    leases.assign_barrier(2);
-    CHECK(leases.take_checkpoints(always, 81s).checkpoints.empty());
-    leases.receive(follower, renewal(3), 82s);
-    CHECK(leases.answer(2, 82s).size() == 1);
+    leases.assign_barrier(3);
+    REQUIRE(leases.answer_renewals(3, 42s, never, true).size() == 1);
+
+    CHECK(leases.take_checkpoints(always, 80s).checkpoints.empty());
+    CHECK(leases.answer(3, 81s).size() == 1);
     CHECK(leases.take_checkpoints(always, 120s).checkpoints.size() == 1);
+}
+
+TEST_CASE("lease_registry: a slow renewal meets no checkpoint", "[replica][lease]") {
+    etcd::lease_registry leases = in_first_epoch();
+    leases.open({lease, 100}, 0s);
+    leases.receive(follower, renewal(1), 1s);
+    if (GENERATE(true, false)) {
+        leases.assign_barrier(1);
+    }
+    CHECK(leases.take_checkpoints(always, 40s).checkpoints.empty());
 }
 
 TEST_CASE("lease_registry: a question does not renew", "[replica][lease]") {

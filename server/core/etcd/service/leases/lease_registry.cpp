@@ -176,16 +176,14 @@ std::vector<lease_registry::addressed_answers> lease_registry::answer_renewals(
     return answers;
 }
 
-/// A question that has waited for one withdrawal must not meet the next one. With slow commits,
-/// that could repeat forever.
-lease_checkpoint_request lease_registry::take_checkpoints(
-    function_ref<bool(kv::lease_id)> may_have_one, replica::time_point now
-) {
-    std::set<kv::lease_id> awaited;
-    const auto note = [&awaited](const std::vector<asked_lease>& questions) {
+/// The answer to a waiting renewal would promise more time than a checkpoint leaves. And a question
+/// that has waited for one withdrawal must not meet the next: with slow commits, that never ends.
+std::set<kv::lease_id> lease_registry::leases_that_await_answers() const {
+    std::set<kv::lease_id> found;
+    const auto note = [&found](const std::vector<asked_lease>& questions) {
         for (const asked_lease& each : questions) {
-            if (each.has_awaited_entry) {
-                awaited.insert(kv::lease_id{each.what.lease});
+            if (each.what.renews || each.has_awaited_entry) {
+                found.insert(kv::lease_id{each.what.lease});
             }
         }
     };
@@ -193,8 +191,18 @@ lease_checkpoint_request lease_registry::take_checkpoints(
     for (const auto& [token, questions] : asked_) {
         note(questions);
     }
+    return found;
+}
+
+lease_checkpoint_request lease_registry::take_checkpoints(
+    function_ref<bool(kv::lease_id)> may_have_one, replica::time_point now
+) {
+    std::optional<std::set<kv::lease_id>> excluded; // most ticks look at no lease
     const auto may_get_one = [&](kv::lease_id each) {
-        return !awaited.contains(each) && may_have_one(each);
+        if (!excluded) {
+            excluded = leases_that_await_answers();
+        }
+        return !excluded->contains(each) && may_have_one(each);
     };
     return checkpoints_.take_due(leases_, may_get_one, now);
 }

@@ -112,6 +112,7 @@ private:
     };
 
     void ask_again_about(kv::lease_id which);
+    [[nodiscard]] std::set<kv::lease_id> leases_that_await_answers() const;
     [[nodiscard]] lease_answer
     answer_of(const lease_question& asked, replica::time_point now) const;
 
