@@ -18,8 +18,8 @@ std::uint32_t in_milliseconds(std::chrono::nanoseconds duration) {
     return static_cast<std::uint32_t>(std::clamp<std::int64_t>(count, 0, 0x7fffffff));
 }
 
-/// Such a server refuses other campaigns, and its disk may hang. A candidate that counted on it
-/// could not win, and would only keep the disks of the other voters busy.
+/// Such a server, like one with a slow backlog, may refuse campaigns, and its disk may hang. A
+/// candidate that counted on it could not win, and would only keep the other voters' disks busy.
 bool is_writing_vote(const status_message& what) {
     return what.in == role::looking && what.epoch_led > what.promised;
 }
@@ -83,7 +83,7 @@ void core::send_status(server_id to, bool wants_answer) {
         what.leader = leader_;
         what.epoch_led = epoch_;
         what.leader_silence_ms = in_milliseconds(now_ - following_.leader_contact);
-    } else if (role_ == role::looking && unsent_vote_) {
+    } else if (role_ == role::looking && unsent_vote_ && unsent_vote_->asked == promised_) {
         what.epoch_led = unsent_vote_->asked.to;
     } else if (role_ == role::looking && has_slow_backlog()) {
         what.epoch_led = epoch{what.promised.value + 1}; // see `is_writing_vote`
