@@ -23,8 +23,9 @@ mount --bind "$1" "$0/root/.cache"
 mount --bind "$2" "$0/mnt"
 exec chroot "$0" env HOME=/root PATH=/usr/sbin:/usr/bin bash -ec "$3"
 """
-# The default ports are free in a network of its own.
+# The default ports are free in a network of its own. In CI, scripts/test.sh would compile everything again for that option.
 START = """ip link set lo up
+[ "${CI-}" != true ] || cmake --preset first-start -DCONCLAVE_WARNINGS_AS_ERRORS=ON
 scripts/start.sh >start.log 2>&1 &
 until grep -q 'The shell is ready' start.log; do
     kill -0 $! && ! grep 'could not be built' start.log || { cat start.log build/release/shell-build.log; exit 1; }
