@@ -146,6 +146,10 @@ public final class Patch {
         replaceCalls(method(CURATOR + "framework.recipes.leader.TestLeaderLatch", "testCallbackNotifyLeader"), Map.of(
                 "newSingleThreadExecutor", "$_ = external.Races.listeners = $proceed($$);",
                 "await", "{ $proceed($$); external.Races.awaitListeners(); }"));
+        // The listener of testNoServerAtStart wakes the test before it has counted the election.
+        replaceCalls(open(CURATOR + "framework.recipes.leader.TestLeaderLatch$15").getDeclaredMethod("isLeader"), Map.of(
+                "countDown", "external.Races.elected = $0;",
+                "incrementAndGet", "{ $_ = $proceed($$); external.Races.elected.countDown(); }"));
         replaceCalls(method(CURATOR + "TestRetryLoop", "testRetryForeverWithSessionFailed"),
                 Map.of("getZooKeeper", "$_ = external.Races.keepFirst($proceed($$));"));
         replaceCalls(method(CURATOR + "framework.recipes.shared.TestSharedCount",

@@ -1,5 +1,6 @@
 package external;
 
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -15,6 +16,7 @@ public final class Races {
     public static ZooKeeper firstHandle;
     public static ZooKeeper expiringHandle;
     public static AtomicInteger changeCount;
+    public static CountDownLatch elected;
 
     private Races() {}
 
