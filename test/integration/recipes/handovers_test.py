@@ -43,7 +43,12 @@ class Contender:
                      "lock", *(["-kv"] if kind == "keys" else []), path, "--", "sh", "-c", JOB, "job", file, str(stop_s)]
         self.kind = kind
         self.ends_on_sigterm = kind == "library" or stop_s < 1
-        self.process = subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
+        self.errors = tempfile.TemporaryFile("a+")
+        self.process = subprocess.Popen(words, stdout=subprocess.PIPE, stderr=self.errors, text=True)
+
+    def __str__(self):
+        self.errors.seek(0)
+        return f"{self.kind} (exit code {self.process.poll()}, output {self.errors.read()!r})"
 
     def state(self):
         has_begun = select.select([self.process.stdout], [], [], testbed.WAIT_S)[0]
@@ -59,6 +64,7 @@ class Contender:
         self.process.kill()
         self.process.wait()
         self.process.stdout.close()
+        self.errors.close()
         self.passage.close()
 
 
@@ -95,7 +101,7 @@ class Handovers(unittest.TestCase):
                 previous, owner = owner, enter()
                 previous.suffer(fault)
                 if (state := owner.state()) != "running":
-                    problems.append(f"lane {lane}: {state or 'no job'} after {fault} of an owner of the kind {previous.kind}")
+                    problems.append(f"lane {lane}: {state or 'no job'} for {owner} after {fault} of {previous}")
                 previous.end()
         finally:
             owner.end()
@@ -106,7 +112,7 @@ class Handovers(unittest.TestCase):
         count = int(os.environ.get("CONCLAVE_HANDOVERS", "60")) // LANE_COUNT
         with ThreadPoolExecutor(LANE_COUNT) as threads:
             lanes = list(threads.map(lambda lane: self.run_lane(nodes, lane, count, seed), range(LANE_COUNT)))
-        self.assertEqual([problem for each in lanes for problem in each], [])
+        self.assertEqual("\n".join(problem for each in lanes for problem in each), "")
 
     def test_a_frozen_follower_costs_no_lock(self):
         ensemble = self.ensemble().start()
