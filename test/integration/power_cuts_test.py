@@ -46,6 +46,18 @@ def has_checksums(node):
     return re.search("checksums complete|checkpoint opened.* checksums=true", node.log())
 
 
+def writes_directly(node):
+    """True if the server has opened a segment of its log with O_DIRECT."""
+    process = pathlib.Path(f"/proc/{node.process.pid}")
+    for link in process.glob("fd/*"):
+        with contextlib.suppress(FileNotFoundError):    # a descriptor of other work was closed
+            if link.readlink().name.startswith("log.0"):
+                flags = re.search(r"flags:\s*(\d+)", (process / "fdinfo" / link.name).read_text(encoding="ascii"))
+                if int(flags[1], 8) & os.O_DIRECT:
+                    return True
+    return False
+
+
 def release_ports(kept_count):
     """Each claim takes a descriptor, and a long run makes thousands."""
     while len(servers.CLAIMS) > kept_count:
@@ -66,6 +78,7 @@ class PowerCase(BackupTest):
     """Has the steps of the scenarios."""
 
     file_system = None
+    sector_size = 512
 
     @classmethod
     def setUpClass(cls):
@@ -122,7 +135,7 @@ class PowerCase(BackupTest):
     def boot(self):
         self.power.switch_off()
         self.power.switch_on()
-        self.power.mount([node.data_directory for node in self.powered])
+        self.power.mount([node.data_directory for node in self.powered], self.sector_size)
 
     def start_all(self):
         Cluster(self.nodes).start()
@@ -172,6 +185,14 @@ class PowerCase(BackupTest):
 
 
 class Scenarios:
+
+    def test_the_sectors_decide_how_the_log_is_written(self):
+        def scenario(_flush):
+            node, = self.make_servers(1, settings={})
+            self.write(node.start(), 1)
+            self.assertEqual(writes_directly(node), self.sector_size == 512)
+            self.cut([node.process])
+        self.run_once(scenario, testbed.seed(), AT_THE_END)
 
     def test_a_first_start(self):
         def scenario(flush):
@@ -334,6 +355,16 @@ class Ext4(Scenarios, PowerCase):
 
 class Xfs(Scenarios, PowerCase):
     file_system = "xfs"
+
+
+class LargeSectors(PowerCase):
+    """The log of such a disk goes through the page cache."""
+
+    file_system = "ext4"
+    sector_size = 4096
+    test_the_sectors_decide_how_the_log_is_written = Scenarios.test_the_sectors_decide_how_the_log_is_written
+    test_a_load_with_checkpoints = Scenarios.test_a_load_with_checkpoints
+    test_the_recovery_from_another_cut = Scenarios.test_the_recovery_from_another_cut
 
 
 if __name__ == "__main__":

@@ -63,11 +63,16 @@ class PowerSupply:
     def disk(self, index):
         return os.path.join(self.directory, str(index))
 
-    def mount(self, directories):
+    def mount(self, directories, sector_size=512):
         """Mounts one disk on each directory. After a cut, this replays the journals."""
         for index, directory in enumerate(directories):
             os.makedirs(directory, exist_ok=True)
-            run("mount", "-o", "loop", self.disk(index), directory)
+            device = subprocess.check_output(["losetup", "--find", "--show", f"--sector-size={sector_size}", self.disk(index)],
+                                             text=True).strip()
+            try:
+                run("mount", device, directory)
+            finally:
+                run("losetup", "--detach", device)      # the kernel waits until it is unmounted
             self.mounts.append(directory)
 
     def sync(self):

@@ -174,6 +174,7 @@ public:
 
     txnlog::io_result<bytes_view>
     read_at(std::uint64_t offset, std::size_t size, bytes& buffer) override {
+        CONCLAVE_ASSERT(!is_direct_);
         if (const std::error_code error = begin(file_operation::read).error) {
             return unexpected{error};
         }
@@ -185,6 +186,9 @@ public:
     }
 
     std::error_code write_at(std::uint64_t offset, bytes_view data) override {
+        CONCLAVE_ASSERT(
+            !is_direct_ || (offset % sector_size == 0 && data.size() % sector_size == 0)
+        );
         const permission granted = begin(file_operation::write);
         const std::lock_guard lock{owner_.mutex_};
         if (granted.is_dead) {
@@ -196,6 +200,8 @@ public:
         node_->write(offset, data);
         return granted.error;
     }
+
+    bool bypass_cache() override { return is_direct_ = owner_.takes_direct_writes; }
 
     std::error_code reserve(std::uint64_t size) override {
         if (const std::error_code error = begin(file_operation::reserve).error) {
@@ -258,6 +264,7 @@ private:
     memory_file_system& owner_;
     const std::string path_;
     const inode_pointer node_;
+    bool is_direct_ = false;
     const std::uint64_t generation_;
 };
 

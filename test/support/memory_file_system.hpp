@@ -81,6 +81,9 @@ public:
     std::error_code make_directory(const std::string& path) override;
     std::error_code sync_directory(const std::string& path) override;
 
+    /// Lets `bypass_cache` succeed. The file then asserts that it is used as that call demands.
+    std::atomic<bool> takes_direct_writes = false;
+
     // Faults.
 
     void set_fault(fault decide);

@@ -53,6 +53,12 @@ public:
     /// the file if needed.
     virtual std::error_code write_at(std::uint64_t offset, bytes_view data) = 0;
 
+    /// Lets later writes go to the device instead of the page cache, which saves the kernel's work
+    /// on pages and the rewriting of their unchanged sectors. They still need `sync_data`. The file
+    /// must then not be read, and each write must consist of whole sectors of 512 bytes.
+    /// @return false if the file system or the device does not take such writes
+    virtual bool bypass_cache() { return false; }
+
     /// Asks for room for `size` octets so that later writes below it do not fail for lack of it.
     /// `std::errc::operation_not_supported` where the file system cannot promise that. The file
     /// grows to that size, and its new bytes read as zeros.
@@ -62,6 +68,10 @@ public:
     virtual std::error_code sync_data() = 0;
 
     virtual io_result<std::uint64_t> size() = 0;
+
+    /// True if a block before `end` was never written, even if it is reserved. Blocks that are in
+    /// the page cache count as written.
+    virtual bool has_hole_before(std::uint64_t /*end*/) { return false; }
 
     /// True if the file may have a second name, such as a hard link in a backup.
     virtual bool has_other_names() { return false; }

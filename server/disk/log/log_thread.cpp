@@ -185,14 +185,24 @@ void log_thread::note_size() {
     has_old_segments_ = writer_.segment_count() > 1;
 }
 
-void log_thread::commit(std::vector<submission>& group) {
+/// A direct write waits for the device, and on a disk without a volatile cache the sync then has
+/// nothing left to do. So the statistics and the background work must count both.
+template <class Call>
+auto log_thread::wait_for_disk(const Call& call) {
     const clock::time_point begin = clock::now();
+    activity_.begin_sync();
+    const auto outcome = call();
+    const clock::time_point end = clock::now();
+    activity_.end_sync(end);
+    disk_time_ += end - begin;
+    return outcome;
+}
+
+void log_thread::commit(std::vector<submission>& group) {
+    disk_time_ = {};
     std::error_code error = refusal_ ? refusal_ : write(group);
-    const clock::time_point written = clock::now();
     if (!error) {
-        activity_.begin_sync();
-        error = writer_.sync();
-        activity_.end_sync(clock::now());
+        error = wait_for_disk([this] { return writer_.sync(); });
     }
     if (error) {
         refusal_ = error;
@@ -208,8 +218,7 @@ void log_thread::commit(std::vector<submission>& group) {
     tell_room();
     if (options_.on_commit) {
         commit_sample sample;
-        sample.write_time = written - begin;
-        sample.sync_time = clock::now() - written;
+        sample.sync_time = disk_time_;
         sample.submission_count = group.size();
         for (const submission& item : group) {
             sample.record_count += item.records.record_count();
@@ -242,7 +251,8 @@ std::error_code log_thread::write(std::vector<submission>& group) {
 
 std::error_code log_thread::append(record_batch& batch) {
     for (;;) {
-        const io_result<std::uint64_t> sequence = writer_.append(batch);
+        const io_result<std::uint64_t> sequence =
+            wait_for_disk([&] { return writer_.append(batch); });
         if (sequence) {
             return {};
         }

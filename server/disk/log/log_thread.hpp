@@ -18,8 +18,7 @@ namespace conclave::txnlog {
 
 /// One group commit, for statistics.
 struct commit_sample {
-    std::chrono::nanoseconds write_time{}; ///< of all writes of the group
-    std::chrono::nanoseconds sync_time{};  ///< of its one sync
+    std::chrono::nanoseconds sync_time{}; ///< of the writes of the group, and of its one sync
     std::size_t submission_count = 0;
     std::size_t record_count = 0;
     std::size_t size = 0; ///< octets of records
@@ -147,6 +146,8 @@ private:
     void tell_room();
     void note_size();
     void carry_out(const std::optional<purge_order>& order);
+    template <class Call>
+    auto wait_for_disk(const Call& call);
     void commit(std::vector<submission>& group);
     std::error_code write(std::vector<submission>& group);
     std::error_code append(record_batch& batch);
@@ -166,6 +167,7 @@ private:
     // The log thread's own.
     log_writer writer_;
     record_batch merged_;
+    std::chrono::nanoseconds disk_time_{}; ///< of the group that is being committed
     std::optional<purge_order> last_purge_order_;
     std::size_t purged_segment_count_ = 0; ///< that were left after that order
     bool floor_is_due_ = false;

@@ -115,6 +115,9 @@ std::error_code log_writer::continue_log(const recovery_report& report) {
         return failure_;
     }
     lacks_room_ = false; // nothing waits for it yet
+    if (!unwritten_) {   // otherwise the end of the file will be read again
+        bypass_cache();
+    }
     durable_sequence_ = last_sequence_;
     durable_highest_ = highest_;
     return {};
@@ -374,6 +377,7 @@ std::error_code log_writer::start_segment() {
     block_size_ = head.block_size;
     segment_mark_ = segment_mark(head.segment);
     is_recycled_ = head.is_recycled;
+    bypass_cache();
     offset_ = batches_offset;
     next_is_ready_ = false;
     reserved_size_ = 0;
@@ -411,6 +415,14 @@ io_result<std::unique_ptr<file>> log_writer::install_prepared(const segment_head
     return next;
 }
 
+/// Without syncs, direct writes would be the only ones to wait for the device. In a hole, the file
+/// system must also zero the rest of each block, which makes a large write twice as slow. A
+/// recycled segment may have a small hole at its end, where its last batch did not fit.
+void log_writer::bypass_cache() {
+    is_direct_ =
+        options_.force_sync && !file_->has_hole_before(segment_size_ / 2) && file_->bypass_cache();
+}
+
 /// Does what has to be durable before the next batch is written.
 std::error_code log_writer::catch_up() {
     if (unwritten_) {
@@ -446,8 +458,9 @@ std::error_code log_writer::write(record_batch& batch) {
     const std::uint64_t end = offset_ + padded_batch_size(batch.body_size(), block_size_);
     // The kernel would read a page of old content from the disk before it changes a part of it.
     const std::uint64_t rest_of_page = (block_size_max - end % block_size_max) % block_size_max;
-    const bytes_view octets =
-        batch.seal(header, block_size_, prior_, offset_, is_recycled_ ? rest_of_page : 0);
+    const bytes_view octets = batch.seal(
+        header, block_size_, prior_, offset_, is_recycled_ && !is_direct_ ? rest_of_page : 0
+    );
     if (const std::error_code error = file_->write_at(offset_, octets)) {
         if (is_out_of_room(error)) {
             leftover_end_ = end;

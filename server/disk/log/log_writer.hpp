@@ -187,6 +187,7 @@ private:
     std::error_code start_segment();
     io_result<std::unique_ptr<file>> install_prepared(const segment_head& head);
     std::error_code find_unsealed(const recovery_report& report);
+    void bypass_cache();
     std::error_code catch_up();
     std::error_code sync_file();
     std::error_code write(record_batch& batch);
@@ -210,6 +211,7 @@ private:
     std::uint32_t block_size_ = 0;
     std::uint64_t segment_mark_ = 0;
     bool is_recycled_ = false;
+    bool is_direct_ = false; ///< see `file::bypass_cache`
     prior_content prior_;
     std::uint64_t offset_ = 0; ///< where the next batch goes
     std::uint64_t leftover_end_ =

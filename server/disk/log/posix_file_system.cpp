@@ -1,14 +1,17 @@
 #include "server/disk/log/posix_file_system.hpp"
 
+#include "server/disk/log/segment_format.hpp"
 #include "server/disk/pacing/paced_removal.hpp"
 #include "server/system/ownership/inherited_owner.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <dirent.h>
 #include <fcntl.h>
 #include <linux/fs.h>
+#include <memory>
 #include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -49,6 +52,25 @@ void keep_blocks_in_place(int descriptor) {
     }
 }
 
+/// A file system that only pretends to write directly reports no alignment, and so does Linux
+/// before 6.1.
+bool takes_direct_sectors([[maybe_unused]] int descriptor) {
+#ifdef STATX_DIOALIGN
+    struct ::statx status {};
+
+    return ::statx(descriptor, "", AT_EMPTY_PATH, STATX_DIOALIGN, &status) == 0 &&
+           (status.stx_mask & STATX_DIOALIGN) != 0 && status.stx_dio_offset_align != 0 &&
+           status.stx_dio_offset_align <= sector_size && status.stx_dio_mem_align <= block_size_max;
+#else
+    return false;
+#endif
+}
+
+/// A direct write needs aligned memory.
+struct alignas(block_size_max) direct_buffer {
+    std::array<char, std::size_t{1} << 20U> content;
+};
+
 class posix_file final : public file {
 public:
     explicit posix_file(int descriptor) : descriptor_(descriptor) {}
@@ -81,8 +103,9 @@ public:
 
     std::error_code write_at(std::uint64_t offset, bytes_view data) override {
         while (!data.empty()) {
+            const bytes_view part = direct_ != nullptr ? stage(data) : data;
             const ssize_t count =
-                ::pwrite(descriptor_, data.data(), data.size(), static_cast<off_t>(offset));
+                ::pwrite(descriptor_, part.data(), part.size(), static_cast<off_t>(offset));
             if (count < 0 && errno != EINTR) {
                 return last_error();
             }
@@ -94,6 +117,16 @@ public:
             offset += written;
         }
         return {};
+    }
+
+    bool bypass_cache() override {
+        if (!takes_direct_sectors(descriptor_) || ::fcntl(descriptor_, F_SETFL, O_DIRECT) != 0) {
+            return false;
+        }
+        // Each direct write would first look for cached pages to drop.
+        ::posix_fadvise(descriptor_, 0, 0, POSIX_FADV_DONTNEED);
+        direct_ = std::make_unique_for_overwrite<direct_buffer>();
+        return true;
     }
 
     std::error_code reserve(std::uint64_t size) override {
@@ -122,6 +155,10 @@ public:
         return static_cast<std::uint64_t>(status.st_size);
     }
 
+    bool has_hole_before(std::uint64_t end) override {
+        return ::lseek(descriptor_, 0, SEEK_HOLE) < static_cast<off_t>(end);
+    }
+
     bool has_other_names() override {
         struct ::stat status {};
 
@@ -137,7 +174,14 @@ public:
     }
 
 private:
+    /// Copies as much as fits.
+    bytes_view stage(bytes_view data) {
+        auto& content = direct_->content;
+        return {content.data(), data.copy(content.data(), content.size())};
+    }
+
     int descriptor_;
+    std::unique_ptr<direct_buffer> direct_; ///< null while writes go to the page cache
 };
 
 /// On a file system without locks the exclusive lock fails as well, so the content stays.

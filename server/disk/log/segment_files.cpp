@@ -13,7 +13,7 @@ namespace {
 /// Linux keeps what was written at once in one piece of its page cache, and counts all of it as
 /// written again for every batch in it: with 256 KiB, statistics of the process (write_bytes) show
 /// sixty times what the disk sees.
-constexpr std::uint64_t write_size = 4096;
+constexpr std::uint64_t cached_write_size = 4096;
 
 /// Zeros are synced in small portions, because the log's own sync waits until the device has
 /// written the current one. At 300 MB/s that takes less than a millisecond.
@@ -22,7 +22,7 @@ constexpr std::uint64_t sync_size = std::uint64_t{256} << 10;
 std::error_code fill_with_zeros(
     file& target, std::uint64_t size, bool is_reserved, function_ref<bool(std::uint64_t)> on_filled
 ) {
-    const bytes zeros(std::min(size, write_size), '\0');
+    const bytes zeros(std::min(size, target.bypass_cache() ? sync_size : cached_write_size), '\0');
     std::uint64_t unsynced = 0;
     bool is_awaited = false;
     for (std::uint64_t offset = 0; offset < size && !(is_awaited && is_reserved);) {

@@ -104,8 +104,9 @@ void run_patient_workload(log_files& files, progress& done) {
     }
 }
 
-std::size_t patient_operations() {
+std::size_t patient_operations(bool is_direct) {
     log_files files;
+    files.takes_direct_writes = is_direct;
     const std::size_t first = files.operation_count();
     progress done;
     run_patient_workload(files, done);
@@ -170,8 +171,9 @@ const std::vector<survival>& patterns() {
 
 constexpr int workload_groups = 24;
 
-std::size_t workload_operations() {
+std::size_t workload_operations(bool is_direct = false) {
     log_files files;
+    files.takes_direct_writes = is_direct;
     const std::size_t first = files.operation_count();
     progress done;
     run_workload(files, done, 1, workload_groups);
@@ -187,11 +189,13 @@ TEST_CASE(
     "log crash: a power loss at any operation loses nothing durable and invents nothing",
     "[log][crash]"
 ) {
-    const std::size_t count = workload_operations();
+    const bool is_direct = GENERATE(false, true);
+    const std::size_t count = workload_operations(is_direct);
     std::size_t torn = 0;
     for (std::size_t step = 0; step < count; ++step) {
         for (const survival& pattern : patterns()) {
             log_files files;
+            files.takes_direct_writes = is_direct;
             files.crash_at(files.operation_count() + step);
             progress done;
             run_workload(files, done, 1, workload_groups);
@@ -219,8 +223,10 @@ TEST_CASE("log crash: a killed process loses nothing that it had written", "[log
 }
 
 TEST_CASE("log crash: a log goes on after each of many power losses", "[log][crash]") {
+    const bool is_direct = GENERATE(false, true);
     for (std::uint64_t seed = 1; seed <= 40; ++seed) {
         log_files files;
+        files.takes_direct_writes = is_direct;
         progress done;
         for (std::uint8_t life = 0; life < 12; ++life) {
             files.crash_at(files.operation_count() + 5 + (seed * 31 + life * 17U) % 60);
@@ -287,9 +293,11 @@ TEST_CASE(
     "log crash: an error at any operation is reported and loses nothing durable", "[log][crash]"
 ) {
     const std::errc error = GENERATE(std::errc::io_error, std::errc::no_space_on_device);
-    const std::size_t count = workload_operations();
+    const bool is_direct = GENERATE(false, true);
+    const std::size_t count = workload_operations(is_direct);
     for (std::size_t step = 0; step < count; ++step) {
         log_files files;
+        files.takes_direct_writes = is_direct;
         files.fail_once(files.operation_count() + step, error);
         progress done;
         run_workload(files, done, 1, workload_groups);
@@ -314,13 +322,15 @@ TEST_CASE(
 ) {
     // Where each change goes to new blocks, any write may be refused, and the process may die while
     // it waits for room.
-    const std::size_t count = patient_operations();
+    const bool is_direct = GENERATE(false, true);
+    const std::size_t count = patient_operations(is_direct);
     for (std::size_t step = 0; step < count; ++step) {
         for (const std::size_t life : {std::size_t{3}, std::size_t{1000}}) {
             for (const survival& pattern :
                  {survival{survival::kind::nothing, 0},
                   survival{survival::kind::by_chance, step}}) {
                 log_files files;
+                files.takes_direct_writes = is_direct;
                 const std::size_t begin = files.operation_count() + step;
                 refuse_writes(files, begin, begin + 6);
                 files.crash_at(begin + life);

@@ -670,4 +670,39 @@ TEST_CASE("log thread: segments that may go are removed in the background", "[lo
     CHECK(back.records.back().id == zxid{60});
 }
 
+TEST_CASE("log thread: a slow write counts like a slow sync", "[log][thread]") {
+    using clock = std::chrono::steady_clock;
+    event write_began;
+    event go_on;
+    pacing::log_activity activity;
+    std::atomic<std::chrono::nanoseconds> reported;
+    std::atomic<std::thread::id> writer;
+    log_thread_options options = without_floors();
+    options.activity = &activity;
+    options.on_commit = [&](const commit_sample& sample) {
+        writer = std::this_thread::get_id();
+        reported = sample.sync_time;
+    };
+    running_log log{options};
+    REQUIRE_FALSE(log.submit(1));
+    log.heard.await(1);
+    log.files.set_fault([&](const operation_view& operation) {
+        if (operation.kind == file_operation::write && std::this_thread::get_id() == writer) {
+            write_began.set();
+            go_on.wait();
+        }
+        return std::error_code{};
+    });
+    REQUIRE_FALSE(log.submit(2));
+    write_began.wait();
+    const clock::time_point held_since = clock::now();
+    CHECK(activity.is_busy(held_since + 1h));
+    while (clock::now() < held_since + 5ms) { // far longer than a sync in memory
+        std::this_thread::yield();
+    }
+    go_on.set();
+    log.heard.await(2);
+    CHECK(reported.load() >= 5ms);
+}
+
 } // namespace log_thread_test

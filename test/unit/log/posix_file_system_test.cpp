@@ -39,6 +39,33 @@ TEST_CASE("posix file system: reserving does not change what is read", "[log][po
     CHECK(*target->read_at(0, 3, buffer) == "abc");
 }
 
+TEST_CASE("posix file system: a reader sees the writes that bypass the cache", "[log][posix]") {
+    const temporary_directory folder;
+    posix_file_system files;
+    bytes expected(std::size_t{3} << 20U, '\0');
+    const auto target = std::move(*files.open(folder / "f", open_mode::create));
+    REQUIRE_FALSE(target->write_at(0, expected));
+    REQUIRE_FALSE(target->sync_data());
+    CHECK_FALSE(target->has_hole_before(expected.size()));
+    CHECK(target->has_hole_before(expected.size() + 1));
+    const auto reader = std::move(*files.open(folder / "f", open_mode::read));
+    const bool is_direct = target->bypass_cache();
+    CAPTURE(is_direct);
+    std::size_t offset = 0;
+    bytes buffer;
+    for (const std::size_t sector_count : {1U, 9U, 4099U, 1U}) { // one exceeds the aligned buffer
+        for (std::size_t at = offset; at < offset + sector_count * 512; ++at) {
+            expected[at] = static_cast<char>(at % 251);
+        }
+        REQUIRE_FALSE(
+            target->write_at(offset, bytes_view{expected}.substr(offset, sector_count * 512))
+        );
+        REQUIRE_FALSE(target->sync_data());
+        CHECK((*reader->read_at(0, expected.size(), buffer) == expected));
+        offset += sector_count * 512;
+    }
+}
+
 TEST_CASE("posix file system: errors are values", "[log][posix]") {
     const temporary_directory folder;
     posix_file_system files;

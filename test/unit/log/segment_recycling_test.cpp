@@ -154,6 +154,21 @@ TEST_CASE_METHOD(recycled_log, "recycling: each write fills its last page", "[lo
     CHECK(files.content(third).substr(block_offset(2), rest) == bytes(rest, '\0'));
 }
 
+TEST_CASE_METHOD(recycled_log, "recycling: a direct write fills only its last sector", "[log]") {
+    for (std::int64_t id = 34; id <= 40; ++id) { // the rest of the first page
+        REQUIRE_FALSE(append_synced(log, id));
+    }
+    files.takes_direct_writes = true;
+    log_writer_options options = small_log(0x50);
+    options.force_sync = GENERATE(true, false);
+    log = *open_log(files, options);
+    REQUIRE_FALSE(append_synced(log, 41));
+    const bytes next = files.content(third).substr(block_offset(10), 512);
+    CHECK(next == (options.force_sync ? stale.substr(block_offset(10), 512) : bytes(512, '\0')));
+    CHECK(read_log(files).report.outcome == verdict::clean);
+    CHECK(read_log(files).zxids().back() == 41);
+}
+
 TEST_CASE_METHOD(
     recycled_log, "recycling: a reader without a lock finds its segment gone", "[log]"
 ) {
