@@ -51,7 +51,7 @@ void checkpointer::start_if_due() {
     }
     const disk_load unsaved = room_.unsaved_rows();
     if (!room_.disk.needs_checkpoint(unsaved) && !has_many_scattered_rows() &&
-        !schedule_.is_due(unsaved.size, shared_.now.monotonic)) {
+        !schedule_.is_due(shared_.state.weighted_size(), shared_.now.monotonic)) {
         return;
     }
     if (auto frozen = try_freeze()) {
@@ -110,7 +110,7 @@ double checkpointer::urgency() const {
     }
     const auto scattered = static_cast<double>(shared_.state.active_scattered_count());
     return std::max(
-        schedule_.urgency(shared_.state.active_size(), shared_.now.monotonic),
+        schedule_.urgency(shared_.state.weighted_size(), shared_.now.monotonic),
         scattered / static_cast<double>(std::max<std::size_t>(flow_.scattered_count_max, 1))
     );
 }

@@ -9,6 +9,7 @@
 #include <array>
 #include <bitset>
 #include <cstddef>
+#include <limits>
 #include <optional>
 #include <span>
 
@@ -147,6 +148,11 @@ public:
     /// before anything that was made from views leaves the process.
     /// @throws corrupt_state
     virtual void require_readable() const {}
+
+    /// The bytes of the table's pages; the largest number if that is not known.
+    [[nodiscard]] virtual std::uint64_t size_of(table /*which*/) const {
+        return std::numeric_limits<std::uint64_t>::max();
+    }
 
     /// True if `prefetch` of so many keys is worth its cost.
     [[nodiscard]] virtual bool wants_prefetch(table /*in*/, std::size_t /*key_count*/) const {

@@ -189,6 +189,22 @@ void write_buffer::scan_from(
     }
 }
 
+std::size_t write_buffer::weighted_size() const {
+    constexpr std::uint64_t page_size = 4096;
+    constexpr std::uint64_t history_per_rewritten_byte = 4;
+    constexpr std::size_t extra_weight = 3;
+    std::uint64_t excess = active_->changes_of(table::kv_event).rows.size();
+    for (const table each : all_tables) {
+        if (excess != 0 && each != table::kv_event && active_->has_rows(each)) {
+            const std::uint64_t rewritten_size = std::min(
+                active_->changes_of(each).rows.row_count() * page_size, base_.size_of(each)
+            );
+            excess -= std::min(excess, history_per_rewritten_byte * rewritten_size);
+        }
+    }
+    return active_size() + extra_weight * excess;
+}
+
 std::shared_ptr<const change_set> write_buffer::freeze(bool wants_shrinking) {
     CONCLAVE_ASSERT(frozen_ == nullptr);
     active_->wants_shrinking_ = wants_shrinking;

@@ -129,6 +129,11 @@ public:
 
     [[nodiscard]] std::size_t active_size() const { return active_->size(); }
 
+    /// `active_size`, for the decision when to write a checkpoint. A later checkpoint rewrites
+    /// fewer pages for each change, but the history of keys only grows at its end, and gains
+    /// nothing by waiting in memory. So it counts more once it far outweighs those pages.
+    [[nodiscard]] std::size_t weighted_size() const;
+
     [[nodiscard]] std::size_t frozen_size() const { return has_frozen() ? frozen_->size() : 0; }
 
     [[nodiscard]] std::size_t active_row_count() const { return active_->row_count(); }

@@ -264,3 +264,36 @@ TEST_CASE("write buffer: it equals a map under random use", "[rows][write_buffer
         REQUIRE(scanned(rows) == model);
     }
 }
+
+TEST_CASE("write buffer: history weighs more if a checkpoint rewrites little else", "[rows]") {
+    struct sized_tables final : rows::table_reader {
+        [[nodiscard]] std::optional<bytes_view> get(table, bytes_view) const override { return {}; }
+
+        void scan(table, bytes_view, function_ref<bool(bytes_view, bytes_view)>) const override {}
+
+        void refresh() override {}
+
+        [[nodiscard]] std::uint64_t size_of(table) const override { return size; }
+
+        std::uint64_t size = 0;
+    } base;
+
+    write_buffer rows{base};
+    const auto put = [&](table in, int count, std::size_t size) {
+        for (int index = 0; index < count; ++index) {
+            rows.put(in, std::to_string(index), bytes(size, 'v'));
+        }
+    };
+    put(table::kv_key, 100, 10);
+    CHECK(rows.weighted_size() == rows.active_size());
+
+    put(table::kv_event, 1000, 1000);
+    base.size = 4096; // all keys share one page
+    CHECK(rows.weighted_size() > 7 * rows.active_size() / 2);
+    CHECK(rows.weighted_size() < 4 * rows.active_size());
+    base.size = std::uint64_t{1} << 30U; // each has its own
+    CHECK(rows.weighted_size() == rows.active_size());
+
+    put(table::kv_event, 1000, 30'000);
+    CHECK(rows.weighted_size() > 7 * rows.active_size() / 2);
+}

@@ -40,6 +40,15 @@ std::vector<bytes> keys_with(rows::table_reader& reader, table in, bytes_view pr
 
 } // namespace
 
+TEST_CASE("checkpoint reader: it tells the size of each table", "[store][reader]") {
+    const temporary_directory here;
+    const auto store = must_open(settings_in(here.path() / "checkpoint"));
+    REQUIRE(store->commit(*frozen({{{table::kv_key, "a"}, bytes(40'000, 'x')}})));
+    store->reader().refresh();
+    CHECK(store->reader().size_of(table::kv_key) == 11 * 4096); // a leaf, and the value
+    CHECK(store->reader().size_of(table::node) == 0);
+}
+
 TEST_CASE(
     "checkpoint reader: a scan gives the rows of a prefix in ascending order", "[store][reader]"
 ) {

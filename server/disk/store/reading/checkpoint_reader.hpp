@@ -65,6 +65,10 @@ public:
 
     void require_readable() const override { commit_->pages().require_readable(); }
 
+    [[nodiscard]] std::uint64_t size_of(rows::table which) const override {
+        return commit_->layout().tree_of(which).page_count * commit_->pages().page_size;
+    }
+
     [[nodiscard]] bool wants_prefetch(rows::table in, std::size_t key_count) const override {
         return prefetcher_.is_worthwhile(in, key_count);
     }
