@@ -94,6 +94,9 @@ endfunction()
 
 if(CONCLAVE_SERVER)
     conclave_compile_once(conclave-asio asio.cpp BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED)
+    conclave_compile_once(conclave-boost-json json.cpp BOOST_JSON_NO_LIB)
+    # The linker can then drop all but the few functions that the parser calls.
+    target_compile_options(conclave-boost-json PRIVATE -ffunction-sections -fdata-sections)
 endif()
 
 # The same for the client library and the server for tests. Programs that link them use Asio in their own way, so only the

@@ -184,6 +184,7 @@ LIBRARY_TARGETS = {
     "OpenSSL::Crypto": "openssl", "OpenSSL::SSL": "openssl",
     "XXHASH": "xxhash", "LMDB": "lmdb", "NGHTTP2": "nghttp2", "ZLIB::ZLIB": "zlib", "SNAPPY": "snappy",
     "CRYPT": "crypt", "URING": "liburing", "YAML": "yaml", "PCRE2": "pcre2", "Boost::url": "boost",
+    "conclave-boost-json": "boost",
     "Boost::headers": "boost", "Boost::boost": "boost", "conclave-asio": "asio",
     "conclave-client-asio": "asio", "conclave-client-asio-ssl": "asio",
     "nlohmann_json::nlohmann_json": "json",

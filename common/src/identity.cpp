@@ -68,7 +68,7 @@ std::optional<bytes> base64_decoded(bytes_view text) {
         octets(padded),
         static_cast<int>(padded.size())
     );
-    const auto padding = std::ranges::count(padded, '=');
+    const auto padding = std::ssize(padded) - std::ssize(text);
     if (size < padding) {
         return std::nullopt;
     }

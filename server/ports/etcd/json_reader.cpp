@@ -5,10 +5,13 @@
 #include <conclave/identity.hpp>
 #include <conclave/text.hpp>
 
+#include <boost/json/basic_parser_impl.hpp>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <cmath>
+#include <limits>
 #include <utility>
 #include <vector>
 
@@ -64,63 +67,93 @@ std::optional<Number> to_integer(const json& from) {
     return std::nullopt;
 }
 
-/// Builds the value of a text, with a limit on its depth and with exact integers for "30.0" and
-/// "1e2". A callback of `json::parse` could check the depth too, but then the parser searches the
-/// whole array after each object in it.
-class json_builder final : public nlohmann::json_sax<json> {
+/// Builds the value of a text, with exact integers for "30.0" and "1e2". The events come from
+/// Boost.JSON, because nlohmann's parser needs longer for a large value than etcd for the whole
+/// write.
+class json_builder {
 public:
+    using error_code = boost::system::error_code;
+    using part = boost::json::string_view;
+
+    // The size of the request limits all of these.
+    static constexpr std::size_t max_object_size = std::numeric_limits<std::size_t>::max();
+    static constexpr std::size_t max_array_size = max_object_size;
+    static constexpr std::size_t max_key_size = max_object_size;
+    static constexpr std::size_t max_string_size = max_object_size;
+
     explicit json_builder(json& into) : root_(into) {}
 
-    bool null() override { return add(nullptr); }
+    static bool on_document_begin(error_code&) { return true; }
 
-    bool boolean(bool value) override { return add(value); }
+    static bool on_document_end(error_code&) { return true; }
 
-    bool number_integer(number_integer_t value) override { return add(value); }
+    static bool on_comment_part(part, error_code&) { return true; }
 
-    bool number_unsigned(number_unsigned_t value) override { return add(value); }
+    static bool on_comment(part, error_code&) { return true; }
 
-    bool number_float(number_float_t value, const string_t& written) override {
-        const bytes digits = integer_digits(written).value_or("");
-        if (const auto positive = text::to_number<number_unsigned_t>(digits)) {
-            return add(*positive);
-        }
-        const auto negative = text::to_number<number_integer_t>(digits);
-        return negative ? add(*negative) : add(value);
+    bool on_null(error_code&) { return add(nullptr); }
+
+    bool on_bool(bool value, error_code&) { return add(value); }
+
+    bool on_number_part(part next, error_code&) { return gather(next); }
+
+    bool on_int64(std::int64_t value, part, error_code&) {
+        gathered_.clear();
+        return add(value);
     }
 
-    bool string(string_t& value) override { return add(std::move(value)); }
+    bool on_uint64(std::uint64_t value, part, error_code&) {
+        gathered_.clear();
+        return add(value);
+    }
 
-    bool binary(binary_t& /*value*/) override { return false; } // not in texts
+    bool on_double(double value, part last, error_code& failed) {
+        const bytes digits = integer_digits(take_with(last)).value_or("");
+        if (const auto positive = text::to_number<std::uint64_t>(digits)) {
+            return add(*positive);
+        }
+        if (const auto negative = text::to_number<std::int64_t>(digits)) {
+            return add(*negative);
+        }
+        if (!std::isfinite(value)) {
+            failed = boost::json::error::exponent_overflow;
+        }
+        return !failed && add(value);
+    }
 
-    bool start_object(std::size_t /*count*/) override { return open(json::value_t::object); }
+    bool on_string_part(part next, std::size_t, error_code&) { return gather(next); }
 
-    bool start_array(std::size_t /*count*/) override { return open(json::value_t::array); }
+    bool on_string(part last, std::size_t, error_code&) { return add(take_with(last)); }
 
-    bool end_object() override { return close(); }
+    bool on_key_part(part next, std::size_t, error_code&) { return gather(next); }
 
-    bool end_array() override { return close(); }
-
-    bool key(string_t& name) override {
-        member_ = &(*open_.back())[std::move(name)];
+    bool on_key(part last, std::size_t, error_code&) {
+        member_ = &(*open_.back())[take_with(last)];
         return true;
     }
 
-    bool parse_error(std::size_t byte, const std::string& /*token*/, const json::exception& what)
-        override {
-        // The parser's only failure apart from the syntax is a number that no double can hold.
-        throw json_mismatch{
-            dynamic_cast<const json::out_of_range*>(&what) != nullptr
-                ? bytes{"the request has a number that is too large"}
-                : fmt::format("the request is not valid JSON at byte {}", byte)};
-    }
+    bool on_object_begin(error_code&) { return open(json::value_t::object); }
+
+    bool on_object_end(std::size_t, error_code&) { return close(); }
+
+    bool on_array_begin(error_code&) { return open(json::value_t::array); }
+
+    bool on_array_end(std::size_t, error_code&) { return close(); }
 
 private:
+    bool gather(part next) {
+        gathered_.append(next.data(), next.size());
+        return true;
+    }
+
+    bytes take_with(part last) {
+        gather(last);
+        return std::exchange(gathered_, {});
+    }
+
     json& next_place() {
         if (open_.empty()) {
             return root_;
-        }
-        if (open_.size() > depth_max) {
-            throw json_mismatch{"the JSON is nested too deeply"};
         }
         return open_.back()->is_array() ? open_.back()->get_ref<json::array_t&>().emplace_back()
                                         : *member_;
@@ -144,7 +177,30 @@ private:
     json& root_;
     std::vector<json*> open_; ///< arrays and objects that have not ended, the innermost last
     json* member_ = nullptr;  ///< of the innermost object, which was named last
+    bytes gathered_;          ///< the earlier parts of a string, a key or a number
 };
+
+json parse_document(bytes_view text) {
+    constexpr bytes_view byte_order_mark = "\xef\xbb\xbf";
+    const std::size_t skipped = text.starts_with(byte_order_mark) ? byte_order_mark.size() : 0;
+    boost::json::parse_options options;
+    options.max_depth = depth_max;
+    json parsed;
+    boost::json::basic_parser<json_builder> parser{options, parsed};
+    boost::system::error_code failed;
+    const std::size_t end =
+        skipped + parser.write_some(false, text.data() + skipped, text.size() - skipped, failed);
+    if (failed == boost::json::error::too_deep) {
+        throw json_mismatch{"the JSON is nested too deeply"};
+    }
+    if (failed == boost::json::error::exponent_overflow) {
+        throw json_mismatch{"the request has a number that is too large"};
+    }
+    if (failed || end != text.size()) {
+        throw json_mismatch{fmt::format("the request is not valid JSON at byte {}", end + 1)};
+    }
+    return parsed;
+}
 
 } // namespace
 
@@ -201,8 +257,10 @@ bytes_view to_bytes(json& from, const char* name) {
         reject(name, "a string in base64");
     }
     auto& content = from.get_ref<std::string&>();
-    std::ranges::replace(content, '-', '+'); // the alphabet for URLs
-    std::ranges::replace(content, '_', '/');
+    if (content.contains('-') || content.contains('_')) { // the alphabet for URLs
+        std::ranges::replace(content, '-', '+');
+        std::ranges::replace(content, '_', '/');
+    }
     auto decoded = base64_decoded(content);
     if (!decoded) {
         reject(name, "in base64");
@@ -235,9 +293,7 @@ void for_each_element(json& from, const char* name, function_ref<void(json&)> us
 
 result<bytes, bytes> parse(bytes_view text, function_ref<bytes(json&)> use) {
     try {
-        json parsed;
-        json_builder builder{parsed};
-        json::sax_parse(text, &builder);
+        json parsed = parse_document(text);
         return parsed.is_null() ? bytes{} : use(parsed);
     } catch (const json_mismatch& found) {
         return unexpected{found.text};

@@ -1,6 +1,7 @@
 #include "server/ports/etcd/json_splitter.hpp"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 namespace conclave::etcd {
@@ -46,6 +47,9 @@ std::optional<bytes> json_splitter::take() {
     bool is_whole = false;
     while (!is_whole && scanned_size_ < rest.size()) {
         is_whole = ends_document(rest[scanned_size_++]);
+        if (is_in_string_ && !is_escaped_) { // `text_` ends with a zero byte
+            scanned_size_ += std::strcspn(rest.data() + scanned_size_, "\"\\");
+        }
     }
     if (!is_whole && (!is_finished_ || rest.empty())) {
         // Not after each document: that would move the rest of a piece once for each of them.

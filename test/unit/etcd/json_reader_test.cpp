@@ -113,6 +113,26 @@ TEST_CASE("json_reader: a syntax error gives its place", "[etcd][json]") {
     CHECK(read<kv::range_request>("{\"\xff\":1}").starts_with("error: the request is not valid"));
 }
 
+TEST_CASE("json_reader: only white space may follow the request", "[etcd][json]") {
+    CHECK(read<kv::range_request>("{} \r\n") == read<kv::range_request>("{}"));
+    CHECK(read<kv::range_request>("{} x") == "error: the request is not valid JSON at byte 4");
+    CHECK(read<kv::range_request>("") == "error: the request is not valid JSON at byte 1");
+}
+
+TEST_CASE("json_reader: escapes and a byte-order mark change nothing", "[etcd][json]") {
+    const auto with_value = [](bytes_view start, bytes_view group) {
+        bytes json{start};
+        for (int count = 0; count < 5000; ++count) { // more than the parser unescapes at once
+            json += group;
+        }
+        return read<kv::put_request>(json + "\"}");
+    };
+    const bytes plain = with_value(R"({"key":"YQ==","value":")", "ab/d");
+    REQUIRE(plain.size() > 15'000);
+    CHECK(with_value(R"({"\u006bey":"YQ\u003d=","value":")", R"(ab\/d)") == plain);
+    CHECK(with_value("\xef\xbb\xbf{\"key\":\"YQ==\",\"value\":\"", "ab_d") == plain);
+}
+
 TEST_CASE("json_reader: a number beyond the range of double is an error", "[etcd][json]") {
     const bytes json = GENERATE(
         as<bytes>{},

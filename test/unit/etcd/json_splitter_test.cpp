@@ -37,7 +37,10 @@ TEST_CASE("json_splitter: documents end where their brackets close", "[etcd][jso
 }
 
 TEST_CASE("json_splitter: brackets and escaped quotes in strings do not count", "[etcd][json]") {
-    CHECK(documents_in(R"({"a\"}":"\\"}{})", 3) == std::vector<bytes>{R"({"a\"}":"\\"})", "{}"});
+    const bytes first = R"({"a\"}":"\\",")" + bytes{"\0}", 2} + R"(":"x\\\"]"})";
+    for (std::size_t size = 1; size <= first.size() + 2; ++size) {
+        CHECK(documents_in(first + "{}", size) == std::vector<bytes>{first, "{}"});
+    }
 }
 
 TEST_CASE("json_splitter: an incomplete document waits for its rest", "[etcd][json]") {

@@ -1,0 +1,2 @@
+/// Boost.JSON's own code, compiled once.
+#include <boost/json/src.hpp>
