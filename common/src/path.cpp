@@ -26,10 +26,14 @@ decoded decode_front(bytes_view text) {
                : decoded{found, static_cast<std::size_t>(next - text.data())};
 }
 
+bytes_view without_leading_ascii(bytes_view text) {
+    return {std::ranges::find_if(text, [](char each) { return (each & 0x80) != 0; }), text.end()};
+}
+
 } // namespace
 
 bool is_valid(bytes_view text) {
-    while (!text.empty()) {
+    for (text = without_leading_ascii(text); !text.empty(); text = without_leading_ascii(text)) {
         const decoded front = decode_front(text);
         if (front.size == 0) {
             return false;
@@ -40,7 +44,7 @@ bool is_valid(bytes_view text) {
 }
 
 bytes replace_invalid(bytes_view text) {
-    if (std::ranges::none_of(text, [](char each) { return (each & 0x80) != 0; })) {
+    if (without_leading_ascii(text).empty()) {
         return bytes{text};
     }
     bytes out;

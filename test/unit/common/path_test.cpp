@@ -75,4 +75,6 @@ TEST_CASE("utf8: malformed sequences become U+FFFD", "[utf8]") {
     CHECK(utf8::replace_invalid("gr\xc3\xbc\xc3\x9f") == "gr\xc3\xbc\xc3\x9f");
     CHECK_FALSE(utf8::is_valid("\xe2\x82"));
     CHECK(utf8::is_valid("\xe2\x82\xac"));
+    CHECK(utf8::is_valid("1 \xe2\x82\xac or 2 \xe2\x82\xac."));
+    CHECK_FALSE(utf8::is_valid("1 \xe2\x82\xac or 2 \xac."));
 }
