@@ -11,3 +11,5 @@ endif()
 add_executable(bench-recipes recipes.cpp lock_bench.cpp tree_cache_bench.cpp)
 target_link_libraries(bench-recipes PRIVATE Conclave::recipes fmt::fmt conclave-warnings)
 set_target_properties(bench-recipes PROPERTIES UNITY_BUILD OFF)
+# As in the coordinator: g++ mistakes the allocation of Asio's coroutine frames.
+target_compile_options(bench-recipes PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
