@@ -261,6 +261,9 @@ bytes_view to_bytes(json& from, const char* name) {
         std::ranges::replace(content, '-', '+');
         std::ranges::replace(content, '_', '/');
     }
+    if (content.contains('\n') || content.contains('\r')) { // as the command `base64` wraps lines
+        std::erase_if(content, [](char each) { return each == '\n' || each == '\r'; });
+    }
     auto decoded = base64_decoded(content);
     if (!decoded) {
         reject(name, "in base64");

@@ -133,6 +133,14 @@ TEST_CASE("json_reader: escapes and a byte-order mark change nothing", "[etcd][j
     CHECK(with_value("\xef\xbb\xbf{\"key\":\"YQ==\",\"value\":\"", "ab_d") == plain);
 }
 
+TEST_CASE("json_reader: base64 may be wrapped into lines", "[etcd][json]") {
+    const bytes plain = read<kv::range_request>(R"({"key":"YWJjZA=="})");
+    REQUIRE(plain.ends_with("abcd"));
+    CHECK(read<kv::range_request>(R"({"key":"YWJj\nZA==\n"})") == plain);
+    CHECK(read<kv::range_request>(R"({"key":"YW\r\nJjZA=\r\n="})") == plain);
+    CHECK(read<kv::range_request>(R"({"key":"YWJj ZA=="})").starts_with("error"));
+}
+
 TEST_CASE("json_reader: a number beyond the range of double is an error", "[etcd][json]") {
     const bytes json = GENERATE(
         as<bytes>{},
