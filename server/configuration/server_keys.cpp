@@ -92,7 +92,7 @@ key_topic storage_keys(draft& into) {
          "Amount of changed data in KiB that triggers a checkpoint. A checkpoint writes the "
          "changes since the previous checkpoint to the database in dataDir. This setting limits "
          "the memory that changes use and the time that a restart takes. A larger value reduces "
-         "disk writes if the same znodes change often. The history of etcd keys counts up to four "
+         "disk writes if the same znodes change often. The history of etcd keys counts up to eight "
          "times, because it gains nothing by waiting. Values above 131072 are lowered to 131072."},
         {number("checkpointIntervalMs", checkpoint.interval, 100),
          "Time in milliseconds after which the server writes a checkpoint even if little data has "

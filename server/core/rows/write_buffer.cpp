@@ -192,7 +192,7 @@ void write_buffer::scan_from(
 std::size_t write_buffer::weighted_size() const {
     constexpr std::uint64_t page_size = 4096;
     constexpr std::uint64_t history_per_rewritten_byte = 4;
-    constexpr std::size_t extra_weight = 3;
+    constexpr std::size_t extra_weight = 7;
     std::uint64_t excess = active_->changes_of(table::kv_event).rows.size();
     for (const table each : all_tables) {
         if (excess != 0 && each != table::kv_event && active_->has_rows(each)) {

@@ -144,7 +144,9 @@ void core::applied(zxid at) {
     // Memory that is freed at once is reused while it is cached. A server that joins needs the
     // entries in memory to count as caught up.
     const bool is_alone = is_leading(role_) && leading_.followers.empty();
-    history_.forget(at, settings_.limits.memory_size, is_alone ? 0 : settings_.limits.memory_count);
+    // A follower needs them only if it becomes the leader, for a server that is a moment behind it.
+    const std::size_t size = settings_.limits.memory_size / (is_following(role_) ? 4 : 1);
+    history_.forget(at, size, is_alone ? 0 : settings_.limits.memory_count);
     serve_if_ready();
 }
 

@@ -289,11 +289,11 @@ TEST_CASE("write buffer: history weighs more if a checkpoint rewrites little els
 
     put(table::kv_event, 1000, 1000);
     base.size = 4096; // all keys share one page
-    CHECK(rows.weighted_size() > 7 * rows.active_size() / 2);
-    CHECK(rows.weighted_size() < 4 * rows.active_size());
+    CHECK(rows.weighted_size() > 7 * rows.active_size());
+    CHECK(rows.weighted_size() < 8 * rows.active_size());
     base.size = std::uint64_t{1} << 30U; // each has its own
     CHECK(rows.weighted_size() == rows.active_size());
 
     put(table::kv_event, 1000, 30'000);
-    CHECK(rows.weighted_size() > 7 * rows.active_size() / 2);
+    CHECK(rows.weighted_size() > 7 * rows.active_size());
 }

@@ -212,6 +212,26 @@ TEST_CASE("B28: from every source with every length of log and memory", "[zab][h
     }
 }
 
+TEST_CASE("a follower keeps few entries, and can still lead a server that lags", "[zab][history]") {
+    ensemble_options options;
+    options.limits.memory_size = 800;
+    ensemble servers{voters(3), options};
+    servers.begin();
+    REQUIRE(servers.leader() == 1);
+    servers.crash(3);
+    for (std::size_t count = 0; count < 10; ++count) {
+        servers.write(bytes(100, 'x'));
+    }
+    CHECK(servers[1].entries().memory_count() == 8);
+    CHECK(servers[2].entries().memory_count() == 2);
+    servers.crash(1);
+    servers.start(3);
+    servers.run_for(milliseconds{5000});
+    REQUIRE(servers.leader() == 2);
+    CHECK(servers[3].last() == servers[2].last());
+    CHECK(servers.agree() == "");
+}
+
 TEST_CASE("2.7: what is read for a follower is bounded until it answers", "[zab][history]") {
     ensemble_options options;
     options.limits.memory_count = 1;
