@@ -109,10 +109,11 @@ MODULES = {
     "server/etcd_program": (
         "etcd-program",
         "common replica kv etcd-service sockets version configuration tls net startup daemon etcd-directory takeover-guard "
-        "from-etcd preflight runtime",
+        "from-etcd preflight runtime conclaved-program",
         "fmt json openssl yaml os threads"),
-    "server": ("version", "common configuration sasl startup daemon command-line takeover-guard write-interception runtime",
-               "fmt os"),
+    "server/conclaved_program": (
+        "conclaved-program", "common version configuration sasl startup daemon command-line takeover-guard runtime", "fmt os"),
+    "server": ("version", "common conclaved-program write-interception", "fmt os"),
     "client": ("client", "common certificates kerberos", "fmt asio boost openssl os threads"),
     "client/recipes": ("recipes", "common client", "fmt asio boost json"),
     "client/coordinator": ("coordinator", "common client recipes", "fmt asio boost os threads"),

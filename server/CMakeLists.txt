@@ -54,12 +54,13 @@ function(conclave_make_server target)
 endfunction()
 
 add_subdirectory(daemon/command_line)
+add_subdirectory(conclaved_program)
 add_subdirectory(tools/commands)
 add_subdirectory(etcd_program/directory)
 add_subdirectory(etcd_program)
 
 conclave_program(conclaved main.cpp)
-target_link_libraries(conclaved PRIVATE conclave-daemon conclave-command-line conclave-takeover-guard conclave-version)
+target_link_libraries(conclaved PRIVATE conclave-conclaved-program)
 conclave_make_server(conclaved)
 
 if(CONCLAVE_INSTALL)

@@ -70,6 +70,7 @@ add_conclave() {
     for component in server shell etcd; do
         cmake --install "$build" --component "$component" --prefix "$tree/usr" --strip >/dev/null
     done
+    ln --force usr/bin/etcd usr/bin/conclaved # That program is conclaved under this name.
     install -D "$here/entrypoint.sh" usr/libexec/conclave/entrypoint
     install -D -m 644 "$here/conclave.cfg" etc/conclave/conclave.cfg
     install -D -m 644 "$here/conclave.cfg" usr/share/conclave/container.cfg

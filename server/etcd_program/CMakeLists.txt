@@ -5,7 +5,7 @@ conclave_library(conclave-etcd-program
 conclave_optimize_for_size(conclave-etcd-program)
 
 conclave_program(etcd program/main.cpp)
-target_link_libraries(etcd PRIVATE conclave-etcd-program conclave-version)
+target_link_libraries(etcd PRIVATE conclave-etcd-program conclave-conclaved-program conclave-version)
 conclave_make_server(etcd)
 # Only on request: /usr/local/bin/etcd would take the place of an etcd on that machine.
 install(TARGETS etcd RUNTIME COMPONENT etcd EXCLUDE_FROM_ALL)

@@ -1,4 +1,5 @@
 /// The program `etcd`: a server that takes etcd's flags, variables and file (docs/from-etcd.md).
+#include "server/conclaved_program/conclaved.hpp"
 #include "server/daemon/daemon.hpp"
 #include "server/daemon/standard_streams.hpp"
 #include "server/etcd_program/data_start.hpp"
@@ -12,6 +13,7 @@
 #include <conclave/log_line.hpp>
 #include <conclave/text.hpp>
 
+#include <cerrno>
 #include <csignal>
 #include <cstdlib>
 #include <cstring>
@@ -155,6 +157,10 @@ void serve(const given_flags& flags, bool follows) {
 
 // NOLINTNEXTLINE(bugprone-exception-escape): only the report of a failure can still throw
 int main(int count, char** values) {
+    // The two servers have nearly all code in common, so the container image has one file for both.
+    if (std::string_view{program_invocation_short_name} == "conclaved") {
+        return run_conclaved(count, values);
+    }
     try {
         open_standard_streams();
         std::vector<std::string_view> variables;
