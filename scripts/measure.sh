@@ -3,7 +3,7 @@
 # docs/performance.md and of README.md. It needs Go, Maven, and root for the sections production, profile, gray_failures,
 # distance and beyond_memory.
 #
-#   scripts/measure.sh                       everything
+#   scripts/measure.sh                       all tables of the page
 #   scripts/measure.sh --only sizes --print  one section, without writing files; test/bench/measure.py --help has all options
 #   scripts/measure.sh --only gray_failures --rows hung_disk --systems znodes,keys    some cells of the longest section
 set -euo pipefail

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs three servers under the Kubernetes and ZooKeeper workloads with faults, and checks that their memory, descriptors,
-# disk usage and p99 latency stay level. docs/performance.md describes the method.
+# disk usage and p99 latency stay level. test/bench/soak.py describes the method.
 #
 #   scripts/soak-servers.sh                 two hours
 #   scripts/soak-servers.sh --minutes 480   test/bench/soak.py --help has all options

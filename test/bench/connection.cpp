@@ -30,8 +30,21 @@ constexpr std::int32_t frame_size_max = 64 * 1024 * 1024;
 
 } // namespace
 
-connection::connection(descriptor socket, std::string server)
-    : socket_(std::move(socket)), server_(std::move(server)) {}
+connection::connection(descriptor socket, const endpoint& server)
+    : socket_(std::move(socket)), server_(server.name) {
+    if (!server.authority_file.empty()) {
+        tls_.emplace(server.authority_file);
+    }
+}
+
+bytes& connection::unsent() {
+    if (!tls_) {
+        return outgoing_;
+    }
+    tls_->encrypt(outgoing_, records_);
+    outgoing_.clear();
+    return records_;
+}
 
 std::optional<connection>
 connection::try_dial(const endpoint& server, std::chrono::milliseconds patience) {
@@ -48,7 +61,7 @@ connection::try_dial(const endpoint& server, std::chrono::milliseconds patience)
     if (::connect(socket.get(), address, server.address_size) != 0) {
         return std::nullopt;
     }
-    return connection{std::move(socket), server.name};
+    return connection{std::move(socket), server};
 }
 
 connection connection::dial(const endpoint& server) {
@@ -86,13 +99,11 @@ std::chrono::milliseconds connection::finish_handshake() {
 }
 
 bool connection::flush() {
+    bytes& wire = unsent();
     std::size_t sent = 0;
-    while (sent < outgoing_.size()) {
+    while (sent < wire.size()) {
         const ssize_t count = ::send(
-            socket_.get(),
-            outgoing_.data() + sent,
-            outgoing_.size() - sent,
-            MSG_DONTWAIT | MSG_NOSIGNAL
+            socket_.get(), wire.data() + sent, wire.size() - sent, MSG_DONTWAIT | MSG_NOSIGNAL
         );
         if (count < 0 && errno == EAGAIN) {
             break;
@@ -102,21 +113,22 @@ bool connection::flush() {
         }
         sent += static_cast<std::size_t>(std::max<ssize_t>(count, 0));
     }
-    outgoing_.erase(0, sent);
-    return outgoing_.empty();
+    wire.erase(0, sent);
+    return wire.empty();
 }
 
 void connection::send() {
+    bytes& wire = unsent();
     std::size_t sent = 0;
-    while (sent < outgoing_.size()) {
+    while (sent < wire.size()) {
         const ssize_t count =
-            ::send(socket_.get(), outgoing_.data() + sent, outgoing_.size() - sent, MSG_NOSIGNAL);
+            ::send(socket_.get(), wire.data() + sent, wire.size() - sent, MSG_NOSIGNAL);
         if (count < 0 && errno != EINTR) {
             fail(std::strerror(errno));
         }
         sent += static_cast<std::size_t>(std::max<ssize_t>(count, 0));
     }
-    outgoing_.clear();
+    wire.clear();
 }
 
 bytes_view connection::read_frame() {
@@ -133,7 +145,11 @@ bytes_view connection::read_frame() {
         if (count <= 0) {
             fail(count == 0 ? "closed the connection" : std::strerror(errno));
         }
-        partial_.append(chunk.data(), static_cast<std::size_t>(count));
+        const bytes_view arrived{chunk.data(), static_cast<std::size_t>(count)};
+        partial_.append(tls_ ? tls_->decrypt(arrived) : arrived);
+        if (tls_) {
+            send(); // the rest of the TLS handshake, and the frames that have waited for it
+        }
     }
     taken_ = whole_frame_size(partial_);
     return bytes_view{partial_}.substr(sizeof(std::int32_t), taken_ - sizeof(std::int32_t));
@@ -148,7 +164,8 @@ bytes_view connection::receive_available(std::span<char> scratch) {
     if (count <= 0) {
         fail(count == 0 ? "closed the connection" : std::strerror(errno));
     }
-    return {scratch.data(), static_cast<std::size_t>(count)};
+    const bytes_view arrived{scratch.data(), static_cast<std::size_t>(count)};
+    return tls_ ? tls_->decrypt(arrived) : arrived;
 }
 
 std::size_t connection::whole_frame_size(bytes_view buffer) const {

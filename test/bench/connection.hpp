@@ -3,6 +3,7 @@
 
 #include "test/bench/descriptor.hpp"
 #include "test/bench/endpoint.hpp"
+#include "test/bench/tls_filter.hpp"
 
 #include <conclave/protocol.hpp>
 #include <conclave/types.hpp>
@@ -69,9 +70,12 @@ public:
     [[nodiscard]] const std::string& server() const { return server_; }
 
 private:
-    connection(descriptor socket, std::string server);
+    connection(descriptor socket, const endpoint& server);
 
-    /// @return what arrived, empty when there was nothing; a view into `scratch`.
+    /// The bytes for the socket.
+    bytes& unsent();
+
+    /// @return what arrived, empty when there was nothing; valid until the next read.
     bytes_view receive_available(std::span<char> scratch);
 
     /// @return the size of the frame at the front of `buffer`, length field included; 0 when it is
@@ -92,7 +96,9 @@ private:
 
     descriptor socket_;
     std::string server_;
+    std::optional<tls_filter> tls_;
     bytes outgoing_;
+    bytes records_; ///< the unsent output of `tls_`
     bytes partial_;
     std::size_t taken_ = 0; ///< octets of `partial_` that `read_frame` has handed out
 };

@@ -39,12 +39,12 @@ endpoint resolve(std::string_view server) {
 
 } // namespace
 
-std::vector<endpoint> resolve_servers(std::string_view servers) {
+std::vector<endpoint> resolve_servers(std::string_view servers, std::string_view authority_file) {
     std::vector<endpoint> endpoints;
     while (!servers.empty()) {
         const std::string_view server = servers.substr(0, servers.find(','));
         servers.remove_prefix(std::min(server.size() + 1, servers.size()));
-        endpoints.push_back(resolve(server));
+        endpoints.emplace_back(resolve(server)).authority_file = authority_file;
     }
     if (endpoints.empty()) {
         throw failure("no server given");

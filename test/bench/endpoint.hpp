@@ -13,9 +13,11 @@ struct endpoint {
     std::string name;
     sockaddr_storage address{};
     socklen_t address_size = 0;
+    std::string authority_file; ///< for TLS; empty: none
 };
 
 /// Resolves `host:port[,host:port...]`; IPv6 hosts are written in brackets. Throws `failure`.
-std::vector<endpoint> resolve_servers(std::string_view servers);
+std::vector<endpoint>
+resolve_servers(std::string_view servers, std::string_view authority_file = {});
 
 } // namespace conclave::bench

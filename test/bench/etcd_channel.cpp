@@ -64,16 +64,14 @@ descriptor dial(const endpoint& member) {
 
 } // namespace
 
-etcd_channel::etcd_channel(
-    const endpoint& member, std::size_t slots, listener told, const std::string& authority_file
-)
+etcd_channel::etcd_channel(const endpoint& member, std::size_t slots, listener told)
     : name_(member.name)
     , socket_(dial(member))
     , calls_(slots)
     , told_(std::move(told))
     , scratch_(channel_read_size) {
-    if (!authority_file.empty()) {
-        tls_.emplace(authority_file);
+    if (!member.authority_file.empty()) {
+        tls_.emplace(member.authority_file);
     }
     start_session();
 }

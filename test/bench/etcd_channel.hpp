@@ -30,13 +30,8 @@ public:
         std::function<void(std::size_t slot, std::string_view reason)> on_refusal{};
     };
 
-    /// Calls of the listener must not throw. With an `authority_file`, the connection uses TLS.
-    etcd_channel(
-        const endpoint& member,
-        std::size_t slots,
-        listener told,
-        const std::string& authority_file = {}
-    );
+    /// Calls of the listener must not throw.
+    etcd_channel(const endpoint& member, std::size_t slots, listener told);
     etcd_channel(const etcd_channel&) = delete;
     etcd_channel& operator=(const etcd_channel&) = delete;
 

@@ -177,7 +177,7 @@ private:
 } // namespace
 
 report measure_etcd_load(const options& asked) {
-    const auto members = resolve_servers(asked.servers);
+    const auto members = resolve_servers(asked.servers, asked.authority_file);
     report result;
     result.add("operation", name(asked.operation));
     result.add("connections", std::uint64_t{asked.connections});

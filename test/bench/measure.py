@@ -19,17 +19,20 @@ from comparison.lab import SYSTEMS, Lab
 from harness.etcd.etcd_programs import FOLDER as ETCD_FOLDER
 from sections import gray_failures, production
 
-SECTIONS = ("production", "requests", "profile", "sizes", "failures", "gray_failures", "distance", "parents", "lists",
-            "beyond_memory", "greedy", "footprint", "moves", "logins", "login_storm", "clients", "admin")
+SECTIONS = ("production", "requests", "profile", "interfaces", "sizes", "failures", "footprint", "moves", "clients", "shell",
+            "admin")
+# These take hours together. They run only on request, and their tables are only printed.
+FURTHER_SECTIONS = ("gray_failures", "distance", "greedy", "beyond_memory", "parents", "lists", "logins", "login_storm")
 # The long sections can be measured in parts.
-ROWS = {"production": production.ROWS, "gray_failures": gray_failures.ROWS}
+ROWS = {"production": production.ROWS, "gray_failures": gray_failures.ROWS, "sizes": ()}
 COLUMNS = dict(zip(("zookeeper", "znodes", "etcd", "keys"), SYSTEMS))
 DESCRIPTORS = 20_000
 
 
 def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
-    parser.add_argument("--only", type=names(SECTIONS), default=",".join(SECTIONS), help="the other tables stay as they are")
+    parser.add_argument("--only", type=names(SECTIONS + FURTHER_SECTIONS), default=",".join(SECTIONS),
+                        help=f"the other tables stay as they are; further ones to print: {', '.join(FURTHER_SECTIONS)}")
     for option, allowed in ("--rows", [row for rows in ROWS.values() for row in rows]), ("--systems", COLUMNS):
         parser.add_argument(option, type=names(allowed), help=f"with --only {' or '.join(ROWS)}, some of {', '.join(allowed)}")
     parser.add_argument("--programs", type=Path, default=pages.ROOT / "build/release/bin", help="folder of Conclave's programs")
@@ -40,8 +43,8 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--scale", type=float, default=1, help="factor for the amounts of data; any other than 1 writes no file")
     parser.add_argument("--print", action="store_true", help="write no file")
     given = parser.parse_args()
-    known_rows = ROWS.get(",".join(given.only), ())
-    if (given.rows or given.systems) and not (known_rows and set(given.rows or ()) <= set(known_rows)):
+    known_rows = ROWS.get(",".join(given.only))
+    if (given.rows or given.systems) and (known_rows is None or not set(given.rows or ()) <= set(known_rows)):
         parser.error(f"--rows and --systems select cells of one table; add --only {' or --only '.join(ROWS)}, whichever has them")
     return given
 
@@ -49,7 +52,7 @@ def arguments() -> argparse.Namespace:
 def conditions(lab: Lab) -> str:
     systems = [lab.make(each) for each in ("ZooKeeper", "etcd", figures.ZNODES)]
     lines = [*machine.description(lab.directory), *(f"{each.name}: {each.version()} ({each.settings()})" for each in systems),
-             f"the median of {lab.repeat} runs of {lab.seconds:g} s, unless a section says otherwise"]
+             f"the median of {lab.repeat} runs of {lab.seconds:g} s on the same servers, unless a section says otherwise"]
     return "".join(f"- {line}\n" for line in lines)
 
 
@@ -61,7 +64,7 @@ def publish(measured: figures.Tables, setup: str) -> None:
     blocks = {**pages.blocks_of(tables), "conditions": setup}
     for page in pages.PAGES:
         page.write_text(pages.filled(page.read_text(encoding="utf-8"), blocks), encoding="utf-8")
-    charts.draw(tables, pages.FIGURES.parent)
+    charts.draw_latency(tables["production"], pages.FIGURES.with_name("latency.svg"))
 
 
 def run_section(name: str, lab: Lab) -> list[figures.Figure]:
@@ -88,7 +91,7 @@ def main() -> None:
     for name in given.only:
         if not (measured := run_section(name, lab)):
             failed.append(name)
-        elif given.scale == 1 and not given.print:
+        elif name in SECTIONS and given.scale == 1 and not given.print:
             if given.rows or given.systems:
                 measured = figures.merged(figures.read(pages.FIGURES).get(name, []), measured)
             publish({name: measured}, setup)

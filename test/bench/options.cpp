@@ -33,6 +33,7 @@ void declare_connections(CLI::App& app, options& to) {
            "--servers", to.servers, "host:port[,host:port...]; connections are spread over them"
     )
         ->capture_default_str();
+    app.add_option("--cacert", to.authority_file, "use TLS for reads and writes, with this CA");
     app.add_option("--connections", to.connections, "sessions, one connection each")
         ->capture_default_str()
         ->check(CLI::PositiveNumber);

@@ -32,7 +32,8 @@ enum class operation {
 struct options {
     bench::operation operation = bench::operation::get;
     std::string servers = "127.0.0.1:2181";
-    std::string token; ///< of an etcd user; empty: none
+    std::string token;          ///< of an etcd user; empty: none
+    std::string authority_file; ///< for TLS; empty: none
     std::uint32_t connections = 16;
     std::uint32_t pipeline = 1;
     std::uint32_t session_timeout_ms = 30'000;

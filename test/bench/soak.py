@@ -1,6 +1,11 @@
 #!/usr/bin/env python3
 """Runs three servers under both production workloads with faults. It fails after a wrong answer, a crash or an outage, and if
-memory, descriptors, disk usage or p99 latency rise. scripts/soak-servers.sh builds the programs first."""
+memory, descriptors, disk usage or p99 latency rise. scripts/soak-servers.sh builds the programs first.
+
+Each workload runs at half its usual rate. At each interval, a server is frozen, killed, stopped or wiped, or a backup is taken.
+The first server is never restarted, so that a leak has time to show. Versions, sequence numbers and zxids soon overflow. A level
+has risen if its median in the last quarter exceeds that of the second by 20 %, plus a margin for noise.
+"""
 
 import argparse
 import collections

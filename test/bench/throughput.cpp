@@ -118,7 +118,7 @@ private:
 } // namespace
 
 report measure_throughput(const options& asked) {
-    const auto servers = resolve_servers(asked.servers);
+    const auto servers = resolve_servers(asked.servers, asked.authority_file);
     const layout where = layout_of(asked);
     const bytes data(asked.payload_bytes, 'x');
     report result;

@@ -49,8 +49,10 @@ bytes_view tls_filter::decrypt(bytes_view records) {
     return received_;
 }
 
+/// The server's last reply may arrive together with its goodbye. The socket reports the end.
 void tls_filter::check(int outcome) const {
-    if (outcome != 1 && SSL_get_error(session_.get(), outcome) != SSL_ERROR_WANT_READ) {
+    const int error = SSL_get_error(session_.get(), outcome);
+    if (outcome != 1 && error != SSL_ERROR_WANT_READ && error != SSL_ERROR_ZERO_RETURN) {
         const char* const reason = ERR_reason_error_string(ERR_get_error());
         ERR_clear_error();
         throw connection_failure{

@@ -10,7 +10,7 @@ import time
 from typing import NamedTuple
 
 from comparison import clients
-from comparison.servers import CONFIGURATION, ZooKeeper, conclave_version, free_port
+from comparison.servers import CONFIGURATION, TLS_CONFIGURATION, ZooKeeper, conclave_version, free_port
 
 SIZE = 3
 START_PATIENCE_S = 1200
@@ -28,7 +28,7 @@ class Site(NamedTuple):
     client_host: str = clients.LOOPBACK
     peer_host: str = clients.LOOPBACK
     launcher: list[str] = []  # runs a command there
-    key_file: str = ""  # a key with its certificate, with which etcd's API is also served over TLS
+    key_file: str = ""  # a key with its certificate, with which the clients' protocol is also served over TLS
 
 
 class Member:
@@ -145,7 +145,8 @@ class Ensemble:
 
     def run(self, *arguments, members=None):
         """A run of the benchmark against some of the members; CPU time is that of all that run."""
-        servers = ",".join(f"{each.site.client_host}:{each.client_port}" for each in members or self.members if each.is_running())
+        servers = ",".join(f"{each.site.client_host}:{each.tls_port if '--cacert' in arguments else each.client_port}"
+                           for each in members or self.members if each.is_running())
         pids = ",".join(str(member.process.pid) for member in self.members if member.is_running())
         return self.bench.run("--servers", servers, "--pid", pids, *arguments)
 
@@ -171,6 +172,8 @@ class Ensemble:
             admin_port=member.admin_port), timeouts]
         lines += [f"server.{each.number}={each.site.peer_host}:{each.peer_ports[0]}:{each.peer_ports[1]}\n"
                   for each in self.members]
+        if member.site.key_file and not self.has_keys:
+            lines.append(TLS_CONFIGURATION.format(host=member.site.client_host, port=member.tls_port, keys=member.site.key_file))
         path = member.directory / "zoo.cfg"
         path.write_text("".join(lines), encoding="ascii")
         (member.directory / "data" / "myid").write_text(str(member.number), encoding="ascii")

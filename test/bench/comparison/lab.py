@@ -67,10 +67,10 @@ class Lab:
         """Each JVM must compile the code of a new operation first, and they share the processors."""
         return self.seconds * (2 + 3 * len(servers.members) if isinstance(servers, ZooKeeperEnsemble) else 0.5)
 
-    def warm_up(self, servers: Ensemble) -> None:
+    def warm_up(self, servers: Ensemble, *arguments: str) -> None:
         """For sections whose own load is too light to make the JVM compile."""
         if isinstance(servers, ZooKeeperEnsemble):
-            servers.run("--operation", "mixed", "--mix", 50, "--root", "/warm", *FLOOD,
+            servers.run("--operation", "mixed", "--mix", 50, "--root", "/warm", *FLOOD, *arguments,
                         "--seconds", self.warm_up_seconds(servers))
 
 

@@ -68,7 +68,7 @@ class PageTest(unittest.TestCase):
         self.assertEqual(text, pages.filled(text, blocks))
 
     def test_each_section_can_be_loaded(self):
-        for name in measure.SECTIONS:
+        for name in measure.SECTIONS + measure.FURTHER_SECTIONS:
             self.assertTrue(callable(importlib.import_module(f"sections.{name}").measure))
 
 

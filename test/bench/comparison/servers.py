@@ -19,6 +19,14 @@ maxClientCnxns=0
 admin.serverAddress=127.0.0.1
 admin.serverPort={admin_port}
 """
+TLS_CONFIGURATION = """\
+serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory
+secureClientPort={port}
+secureClientPortAddress={host}
+ssl.keyStore.location={keys}
+ssl.trustStore.location={keys}
+ssl.clientAuth=none
+"""
 RECENT_PORTS = collections.deque(maxlen=100)
 
 

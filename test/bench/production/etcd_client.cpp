@@ -13,8 +13,7 @@ using boost::asio::posix::stream_descriptor;
 
 etcd_client::etcd_client(open_loop& loop, const load_options& options, std::size_t index)
     : loop_(loop)
-    , options_(options)
-    , servers_(resolve_servers(options.servers))
+    , servers_(resolve_servers(options.servers, options.authority_file))
     , index_(index)
     , socket_(loop.context())
     , retry_(loop.context())
@@ -60,7 +59,7 @@ void etcd_client::connect() {
         }};
     try {
         const endpoint& server = servers_[index_++ % servers_.size()];
-        channel_.emplace(server, slot_count, std::move(told), options_.authority_file);
+        channel_.emplace(server, slot_count, std::move(told));
         socket_.assign(::dup(channel_->fd()));
         await(stream_descriptor::wait_read);
     } catch (const connection_failure& problem) {

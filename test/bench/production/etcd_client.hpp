@@ -37,7 +37,6 @@ private:
     void await(boost::asio::posix::stream_descriptor::wait_type readiness);
 
     open_loop& loop_;
-    const load_options& options_;
     std::vector<endpoint> servers_;
     std::size_t index_;
     std::optional<etcd_channel> channel_;

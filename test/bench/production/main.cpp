@@ -23,7 +23,11 @@ int run(int argc, char** argv) {
     app.add_option("--cacert", options.authority_file, "use TLS for etcd's API, with this CA");
     app.add_option("--rate", options.rate, "requests per second")->check(CLI::PositiveNumber);
     app.add_option("--warm-up", options.warm_up_seconds, "seconds of load before measuring");
-    app.add_option("--seconds", options.measured_seconds, "how long to measure");
+    app.add_option("--seconds", options.measured_seconds, "how long to measure in each run");
+    app.add_option("--runs", options.run_count, "runs, which follow each other without a pause")
+        ->check(CLI::PositiveNumber);
+    app.add_option("--payload", options.payload_size, "bytes of znode-writes and key-writes")
+        ->check(CLI::Range(1, 1'000'000));
     app.add_option("--interval", options.interval_seconds, "seconds between two lines")
         ->check(CLI::PositiveNumber);
     app.add_option("--compaction", options.compaction_seconds, "seconds between two compactions")

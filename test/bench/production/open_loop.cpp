@@ -67,10 +67,13 @@ void open_loop::run() {
     const instant begun = instant::clock::now();
     print({}, "start", 0);
     const auto count = std::lround(options_.measured_seconds / options_.interval_seconds);
-    for (long index = 1; index <= count; ++index) {
+    for (long index = 1; index <= count * options_.run_count; ++index) {
         const double second = static_cast<double>(index) * options_.interval_seconds;
         context_.run_until(begun + from_seconds(second));
         print(std::exchange(interval_, {}), "interval", second);
+        if (index % count == 0 && index / count < options_.run_count) {
+            print(std::exchange(total_, {}), "total", options_.measured_seconds);
+        }
     }
     // Requests that are slow at the end must count too.
     is_starting_ = false;

@@ -25,10 +25,12 @@ using seconds = std::chrono::duration<double>;
 
 struct load_options {
     std::string servers;
-    std::string authority_file; ///< for TLS; empty: none
-    double rate = 1000;         ///< requests per second
+    std::string authority_file;      ///< for TLS; empty: none
+    double rate = 1000;              ///< requests per second
+    std::size_t payload_size = 4500; ///< bytes of a plain write
     double warm_up_seconds = 5;
-    double measured_seconds = 30;
+    double measured_seconds = 30; ///< of each run
+    int run_count = 1;
     double interval_seconds = 1;
     double compaction_seconds = 30;
 };
@@ -51,7 +53,7 @@ public:
     /// Calls `start` with its due time, `rate` times a second at even intervals.
     void repeat(double rate, std::function<void(instant)> start);
 
-    /// Prints one JSON line for each interval after the warm-up, and then one for all of them.
+    /// Prints one JSON line for each interval after the warm-up, and a total after each run.
     void run();
 
     /// `kind` must be a literal, such as "write".

@@ -13,7 +13,6 @@ namespace conclave::bench {
 namespace {
 
 constexpr std::size_t entry_count = 10'000;
-constexpr std::size_t entry_size = 4500;
 constexpr std::size_t writer_count = 12;
 
 std::string path_of_entry(std::size_t index) {
@@ -38,7 +37,7 @@ void run_znode_writes(open_loop& loop, const load_options& options) {
     loop.prepare(entry_count, [&](std::size_t index, std::function<void()> done) {
         writers[index % writer_count].async_create(
             path_of_entry(index),
-            loop.payload(entry_size),
+            loop.payload(options.payload_size),
             [&, done = std::move(done)](error_code failed, const client::created_node& /*node*/) {
                 check(failed);
                 done();
@@ -48,7 +47,7 @@ void run_znode_writes(open_loop& loop, const load_options& options) {
     loop.repeat(options.rate, [&](instant due) {
         writers[loop.draw(writer_count)].async_set(
             path_of_entry(loop.draw(entry_count)),
-            loop.payload(entry_size),
+            loop.payload(options.payload_size),
             [&, due](error_code failed, const client::node_stat& /*stat*/) {
                 failed ? check(failed) : loop.record("write", due);
             }
@@ -66,7 +65,7 @@ void run_key_writes(open_loop& loop, const load_options& options) {
         const bytes key = path_of_entry(index);
         writers[loop.draw(writer_count)].call(
             put_path,
-            kv::encode(kv::put_request{.key = key, .value = loop.payload(entry_size)}),
+            kv::encode(kv::put_request{.key = key, .value = loop.payload(options.payload_size)}),
             [done = std::move(done)](std::optional<bytes_view> answer) {
                 if (answer) {
                     done();

@@ -1,1 +1,1 @@
-"""One module for each section of docs/performance.md. Its function `measure` yields the figures."""
+"""One module for each table of ../measure.py. Its function `measure` yields the figures."""

@@ -1,4 +1,8 @@
-"""Conclave with four times as many znodes or keys as fit into its memory."""
+"""Conclave with four times as many znodes or keys as fit into its memory.
+
+Each server and tool runs in a cgroup whose limit includes the page cache. The writes are too few to include the merging of
+sorted runs. With --scale 10, the test needs about 90 GB of disk space.
+"""
 
 import concurrent.futures
 import contextlib

@@ -1,4 +1,7 @@
-"""Three servers on machines of their own, with a delay or a limited rate between them. Each client is beside its server."""
+"""Three servers on machines of their own, with a delay or a limited rate between them. Each client is beside its server.
+
+The machines are network namespaces. "Newest read" is a linearizable read of a key, or `sync` and `getData` of a znode.
+"""
 
 import asyncio
 import concurrent.futures

@@ -7,13 +7,17 @@ from collections.abc import Iterator
 from comparison import processes
 from comparison.ensembles import Ensemble
 from comparison.figures import KEYS, Figure
-from comparison.lab import SYSTEMS, Lab, seconds_to_serve
+from comparison.lab import SYSTEMS, Lab, Report, seconds_to_serve
 
 
 def measure_system(lab: Lab, system: str, server: Ensemble) -> Iterator[Figure]:
     member, count = server.members[0], lab.scaled(10_000)
-    member.end(signal.SIGTERM)
-    yield Figure("an empty server", "first answer after a start", system, 1000 * seconds_to_serve(server, member, "/ready"), "ms")
+
+    def restart() -> Report:
+        member.end(signal.SIGTERM)
+        return {"ms": 1000 * seconds_to_serve(server, member, "/ready")}
+
+    yield Figure("an empty server", "first answer after a start", system, lab.median(restart)["ms"], "ms")
     time.sleep(lab.seconds)
     yield Figure("an empty server", "resident memory", system, processes.resident_kb(member.process.pid)["VmRSS"] / 1024, "MiB")
     if server.has_keys:

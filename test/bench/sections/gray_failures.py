@@ -1,4 +1,15 @@
-"""Three servers, some of which are alive but sick, as real clients see them."""
+"""Three servers, some of which are alive but sick, as real clients see them.
+
+A seccomp filter delays each fsync and fdatasync of a slow server. For etcd, the delays are accurate only on Linux 5.19 or newer.
+The clients are Go's clientv3 and kazoo, which know all servers, and start 20 calls per second without awaiting earlier ones.
+
+    hung_disk      Full service means that every write, read and watch event completes within 1 s. The time ends with the first
+                   write that started after the last miss. "Not reached" means a miss in the last 5 s of the 30 s.
+    slow_leader    The median latency over 5 s of a client that knows only the server that the row names.
+    slow_election  All disks become slow 5 s before the leader is killed. The outage ends with the first successful later write.
+    catch_up       Counts the calls that miss a deadline of 3 s until a lagging member answers.
+    full_load      Counts the elections, by epoch or Raft term, during 20 runs of writes at 64 × 16.
+"""
 
 import asyncio
 import contextlib

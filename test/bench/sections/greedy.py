@@ -1,4 +1,8 @@
-"""The latency of polite clients beside a greedy one. compare_fairness.py shows more details of the same rows."""
+"""The latency of polite clients beside a greedy one. compare_fairness.py shows more details of the same rows.
+
+One polite client reads and one writes, a small request at a time, at the leader of three servers. The table has their p99 in
+one run, without any rate limit. "All entries" means 100,000 znodes or a million keys.
+"""
 
 import contextlib
 from argparse import Namespace

@@ -1,4 +1,4 @@
-"""Where Conclave's CPU time goes. It needs perf, and the right to sample the kernel."""
+"""Where Conclave's CPU time goes with synchronous writers. It needs perf, and the right to sample the kernel."""
 
 import re
 import subprocess
@@ -38,7 +38,7 @@ def sample(ensemble: Ensemble, load: Load, seconds: float, data: Path) -> Counte
 
 
 def measure(lab: Lab) -> Iterator[Figure]:
-    for load in LOADS:
+    for load in (each for each in LOADS if each.pipeline == 1 and not each.operation):
         with lab.running(ZNODES, load.servers) as servers:
             servers.fill(ENTRY_COUNT)
             samples = sample(servers, load, lab.seconds, lab.directory / "perf.data")

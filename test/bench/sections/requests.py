@@ -33,15 +33,15 @@ class Load(NamedTuple):
 
 # The heaviest load of an operation is first: one connection would take minutes to make the JVM compile the code.
 LOADS = (
-    Load(1, "writes", 64, 16), Load(1, "writes", 64, 1), Load(1, "writes", 1, 1),
-    Load(1, "90 % reads", 64, 4, "mixed"), Load(1, "watch events", 1000, 1, "watch"),
-    Load(3, "writes", 64, 16), Load(3, "writes", 64, 1), Load(3, "writes", 1, 1), Load(3, "writes of 1 KB", 64, 16, payload=1024),
+    Load(1, "writes", 64, 1), Load(1, "90 % reads", 64, 4, "mixed"), Load(1, "watch events", 1000, 1, "watch"),
+    Load(3, "writes", 64, 16), Load(3, "writes", 1, 1), Load(3, "writes of 1 KB", 64, 16, payload=1024),
 )
 
 
 def measure_loads(lab: Lab, system: str, servers: Ensemble) -> Iterator[Figure]:
     servers.fill(ENTRY_COUNT)
-    LOADS[0].run(servers, 2.5 * lab.warm_up_seconds(servers))  # a new JVM gains a third in this time
+    # A new JVM gains a third in this time.
+    Load(len(servers.members), "writes", 64, 16).run(servers, 2.5 * lab.warm_up_seconds(servers))
     warm = set()
     for load in LOADS:
         if load.servers != len(servers.members) or (load.operation and servers.has_keys):
@@ -54,7 +54,8 @@ def measure_loads(lab: Lab, system: str, servers: Ensemble) -> Iterator[Figure]:
             yield Figure(load.label, "p50", system, report["latency_us_p50"] / 1000, "ms")
         else:
             yield Figure(load.label, "rate", system, report["operations_per_second"], "/s")
-        yield Figure(load.label, "p99", system, report["latency_us_p99"] / 1000, "ms")
+        if load.pipeline == 1 and not load.operation:
+            yield Figure(load.label, "p99", system, report["latency_us_p99"] / 1000, "ms")
         if load.payload > 100:
             yield Figure(load.label, "heap of all", system, report["server_rss_anon_kb"] / 1024, "MiB")
 

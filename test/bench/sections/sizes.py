@@ -1,4 +1,7 @@
-"""One server with few and with many entries. Requests are uniform over all of them."""
+"""One server with a million entries. Requests are uniform over all of them.
+
+For ten million, which exceed ZooKeeper's heap, pass --scale 10 --systems znodes,keys.
+"""
 
 import pathlib
 import signal
@@ -9,11 +12,10 @@ from collections.abc import Iterator
 from comparison.ensembles import Ensemble, path_of_last_node
 from comparison.figures import KEYS, ZNODES, Figure
 from comparison.heaps import largest_heaps_kb
-from comparison.lab import FLOOD, SYSTEMS, Lab, Report, seconds_to_serve
+from comparison.lab import FLOOD, Lab, Report, seconds_to_serve
 from comparison.machine import written_bytes
 
-# Ten million exceed ZooKeeper's heap, and etcd would load them for a quarter of an hour.
-SIZES = {10_000: SYSTEMS, 1_000_000: SYSTEMS, 10_000_000: (ZNODES, KEYS)}
+ENTRY_COUNT = 1_000_000
 
 
 def read_into_cache(directory: pathlib.Path) -> None:
@@ -34,7 +36,6 @@ def measure_size(lab: Lab, system: str, server: Ensemble, size: int) -> Iterator
     run(server.read_operation, max(lab.seconds, lab.warm_up_seconds(server)))
     reads = lab.median(lambda: run(server.read_operation, lab.seconds))
     yield Figure(subject, "CPU per read", system, reads["server_cpu_us_per_operation"], "µs")
-    yield Figure(subject, "reads", system, reads["operations_per_second"], "/s")
 
     def write() -> Report:
         before = written_bytes(member.directory)
@@ -47,7 +48,6 @@ def measure_size(lab: Lab, system: str, server: Ensemble, size: int) -> Iterator
             run(server.write_operation, 600, "--operations", size // 2)
         writes = lab.median(write)
     yield Figure(subject, "CPU per write", system, writes["server_cpu_us_per_operation"], "µs")
-    yield Figure(subject, "writes", system, writes["operations_per_second"], "/s")
     yield Figure(subject, "bytes to disk per write", system, writes["bytes"], "B")
     yield Figure(subject, "largest heap", system, heaps[member.process.pid] / 1024, "MiB")
     member.end(signal.SIGKILL)
@@ -55,7 +55,6 @@ def measure_size(lab: Lab, system: str, server: Ensemble, size: int) -> Iterator
 
 
 def measure(lab: Lab) -> Iterator[Figure]:
-    for size, systems in SIZES.items():
-        for system in systems:
-            with lab.running(system) as server:
-                yield from measure_size(lab, system, server, lab.scaled(size))
+    for system in lab.systems:
+        with lab.running(system) as server:
+            yield from measure_size(lab, system, server, lab.scaled(ENTRY_COUNT))
