@@ -120,7 +120,8 @@ class ReferenceTest(testbed.TestCase):
         for command in ("create /app", "setquota -n 5 /app", "setquota -readRate 1000 /app", "kv put key value"):
             output_of("conclave", "-s", leader.connect_string, *command.split())
         output_of("conclaved", "backup", "-a", f"127.0.0.1:{leader.settings['admin.serverPort']}", f"{self.scratch}/backup")
-        declared = {name for file in (*ROOT.glob("server/ports/admin/metrics/*.cpp"), *ROOT.glob("server/core/**/status.hpp"))
+        sources = ("server/ports/admin/metrics/*.cpp", "server/core/**/status.hpp", "server/core/**/metrics.hpp")
+        declared = {name for pattern in sources for file in ROOT.glob(pattern)
                     for name in re.findall(r'"(conclave_\w+)"', file.read_text())}
 
         def complete_metrics():
