@@ -31,7 +31,7 @@ namespace conclave {
 
 namespace {
 
-/// What ZooKeeper answers to a configuration that it cannot use (zookeeper-protocol 12.1).
+/// ZooKeeper's exit code for a configuration that it cannot use (zookeeper-protocol 12.1).
 constexpr int exit_bad_configuration = 2;
 
 configuration::loaded load_configuration(const arguments& given) {
@@ -108,10 +108,10 @@ int check(const configuration::loaded& read, bool checks_machine) {
 }
 
 int serve(const configuration::loaded& read, const arguments& given) {
-    std::signal(SIGPIPE, SIG_IGN); // whoever reads the log may end before the server
+    std::signal(SIGPIPE, SIG_IGN); // the reader of the log may end before the server
     std::signal(SIGHUP, SIG_IGN);  // hooks of logrotate and of certificate tools send it
     // Process 1 of a container gets what others leave behind, such as probes that timed out. The
-    // server itself starts no processes, so nobody waits for one: the kernel removes those that
+    // server itself starts no processes, so it never waits for one: the kernel removes those that
     // end.
     std::signal(SIGCHLD, SIG_IGN);
     print_log_lines(read.values.log_level_lowest);
