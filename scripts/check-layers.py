@@ -25,7 +25,7 @@ class Room(NamedTuple):
 
 # For each folder: the name of the module, the modules that it may use, and its libraries. The target of a module is
 # conclave-NAME. "os" stands for files, sockets, processes; "threads" for threads and locks.
-CORE = "common access zab rows replica tree session kv entries zookeeper-service etcd-service core"
+CORE = "common access zab rows replica tree session kv entries zookeeper-service etcd-service tenants core"
 MODULES = {
     "common": ("common", "", "fmt boost openssl xxhash"),
     "common/certificates": ("certificates", "common", "fmt openssl os threads"),
@@ -44,6 +44,7 @@ MODULES = {
     "server/core/etcd/kv": ("kv", "common rows", "fmt protozero xxhash"),
     "server/core/etcd/service": ("etcd-service", "common zab rows replica kv entries", "fmt"),
     "server/core/entries": ("entries", "common tree kv", "fmt"),
+    "server/core/tenants": ("tenants", "common access rows replica entries zookeeper-service etcd-service", "fmt"),
     "server/core": ("core", CORE, "fmt"),
     "server/runtime": ("runtime", "common", "os threads"),
     "server/system/ownership": ("ownership", "", "os"),
@@ -67,8 +68,8 @@ MODULES = {
                           "fmt asio boost json nghttp2 crypt openssl zlib os threads"),
     "server/ports/admin": (
         "admin",
-        "common access replica session kv entries zookeeper-service etcd-service core tls addresses prometheus znode-json "
-        "http network runtime",
+        "common access replica session kv entries zookeeper-service etcd-service tenants core tls addresses prometheus "
+        "znode-json http network runtime",
         "fmt asio boost json os threads"),
     "server/ports/sasl": ("sasl", "common kerberos replica zookeeper-service configuration ownership runtime",
                           "fmt openssl os threads"),

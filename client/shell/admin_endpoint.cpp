@@ -5,6 +5,7 @@
 #include "client/shell/word_probe.hpp"
 #include "common/network/local_token.hpp"
 
+#include <conclave/tenant.hpp>
 #include <conclave/text.hpp>
 
 #include <fmt/format.h>
@@ -84,6 +85,10 @@ search search_endpoints(shell& in) {
     const std::vector<whole_answer> said = ask_client_ports(in, servers, "admn", identity_limit);
     for (std::size_t at = 0; at < servers.size(); ++at) {
         take_endpoint(result, servers[at], said[at], in.chosen().session.tls != nullptr);
+        if (std::string tenant = identity_in(said[at].text).tenant;
+            !objection_to_tenant_name(tenant)) {
+            in.note_tenant_of_servers(std::move(tenant));
+        }
         if (said[at].failed) {
             result.obstacles.push_back(fmt::format(
                 "cannot reach {}: {}", host_and_port(servers[at]), said[at].failed.message()
@@ -131,7 +136,7 @@ outcome<json> body_of(unsigned status, const std::string& text, const std::strin
             "admin-token in dataDir"
         );
     }
-    if (status != 200 && status != 202) {
+    if (status < 200 || status > 202) {
         const bool is_text = member_of(body, "detail").is_string();
         return failed_because(is_text ? text_of(body, "detail") : "it was refused");
     }
@@ -162,7 +167,8 @@ outcome<http_address> parse_admin_endpoint(const std::string& text, std::uint16_
 }
 
 server_identity identity_in(std::string_view answer) {
-    return {line_value(answer, "Server"), line_value(answer, "Admin")};
+    return {
+        line_value(answer, "Server"), line_value(answer, "Admin"), line_value(answer, "Tenant")};
 }
 
 outcome<http_address> find_admin_endpoint(shell& in) {
@@ -198,7 +204,8 @@ outcome<json> ask_admin(
     const http_address& at,
     std::string_view target,
     const std::string& token_file,
-    std::string_view method
+    std::string_view method,
+    std::string_view body
 ) {
     const auto proof = proof_in(token_file);
     if (!proof) {
@@ -206,15 +213,24 @@ outcome<json> ask_admin(
     }
     const client::settings& chosen = in.chosen().session;
     const client::settings security = at.is_encrypted ? security_for_https(chosen) : chosen;
+    const std::string whole_target =
+        in.tenant().empty()
+            ? std::string{target}
+            : fmt::format("{}{}tenant={}", target, target.contains('?') ? '&' : '?', in.tenant());
     std::optional<exchange> call;
-    const auto send = [&](const http_address& to, const std::string& authorization) {
-        const http_call request{method, std::string{target}, {{"Authorization", authorization}}};
+    const auto send = [&](const http_address& to, const http_call& request) {
         const auto limit =
             std::min<std::chrono::milliseconds>(answer_limit, in.chosen().operation_limit);
         return call.emplace(send_http(in.loop(), to, security, request, reading::whole))
             .take_answer({clock::now() + limit});
     };
-    whole_answer said = send(at, *proof);
+    const auto request_with = [&](const std::string& authorization) {
+        return http_call{method, whole_target, {{"Authorization", authorization}}, body};
+    };
+    // The refusal of a body closes the connection, which `read_local_token` needs open.
+    const bool asks_first = proof->empty() && !body.empty();
+    whole_answer said =
+        send(at, asks_first ? http_call{"GET", "/v1/tenants", {}} : request_with(*proof));
     if (!said.failed && proof->empty() && names_token_file(call->response())) {
         const auto token = read_local_token(
             call->response(), {{at.at.host, at.at.port}, at.is_encrypted}, call->descriptor()
@@ -222,7 +238,11 @@ outcome<json> ask_admin(
         if (!token) {
             return failed_because("authentication required: " + token.error());
         }
-        said = send({{token->server.host, at.at.port}, at.is_encrypted}, token->authorization);
+        said = send(
+            {{token->server.host, at.at.port}, at.is_encrypted}, request_with(token->authorization)
+        );
+    } else if (!said.failed && asks_first) {
+        said = send(at, request_with({}));
     }
     if (said.failed && said.failed != std::errc::bad_message) {
         return failed_as(

@@ -22,8 +22,9 @@ parse_admin_endpoint(const std::string& text, std::uint16_t usual_port = usual_a
 /// The answer of a server to the four-letter word `admn`. ZooKeeper does not know this word:
 /// then there is no id.
 struct server_identity {
-    std::string id;    ///< of its `server.N` line; "0" without one
-    std::string admin; ///< "[https://]host:port" or "none"
+    std::string id;       ///< of its `server.N` line; "0" without one
+    std::string admin;    ///< "[https://]host:port" or "none"
+    std::string tenant{}; ///< of the connection; "": `default`
 };
 
 [[nodiscard]] server_identity identity_in(std::string_view answer);
@@ -39,13 +40,14 @@ struct server_identity {
 [[nodiscard]] std::vector<http_address> find_admin_endpoints(shell& in);
 
 /// Gets a JSON object, with the token of the first line of `token_file` ("": none). HTTPS uses
-/// the shell's options for TLS. A POST has no body.
+/// the shell's options for TLS. The request is about the shell's tenant.
 [[nodiscard]] outcome<nlohmann::ordered_json> ask_admin(
     shell& in,
     const http_address& at,
     std::string_view target,
     const std::string& token_file,
-    std::string_view method = "GET"
+    std::string_view method = "GET",
+    std::string_view body = {}
 );
 
 } // namespace conclave::shell

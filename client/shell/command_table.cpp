@@ -1,5 +1,6 @@
 /// The commands of the shell, each with its page of the manual.
 #include "client/shell/cert/command.hpp"
+#include "client/shell/commands/tenants.hpp"
 #include "client/shell/keys/command.hpp"
 #include "client/shell/manual.hpp"
 
@@ -351,14 +352,17 @@ manual_section access_commands() {
         "Access and quotas",
         {
             {using_session(own("cert", 1, 2, 0, cert::run)),
-             "ACTION [NAME|FILE] [--znodes PATH]... [--keys PREFIX]... [--days DAYS]",
+             "ACTION [NAME|FILE] [--znodes PATH]... [--keys PREFIX]... [--tenant NAME] [--days "
+             "DAYS]",
              "issue, renew, revoke and list certificates, and grant rights to them",
              {"conclave cert issue billing --znodes /billing --keys /billing/",
+              "conclave cert issue red-app --tenant red",
               "conclave cert renew billing",
               "conclave cert revoke billing",
               "conclave cert list"},
              {{"--znodes PATH", "issue: grant this znode and its descendants; may be repeated"},
               {"--keys PREFIX", "issue: grant the etcd keys with this prefix; may be repeated"},
+              {"--tenant NAME", "the certificate belongs to this tenant, and reaches all of it"},
               {"--days DAYS", "issue, renew: how long a new certificate is valid. Default: 825"}},
              "The command needs the folder of conclaved init, which the profile or --cluster "
              "names. "
@@ -371,6 +375,30 @@ manual_section access_commands() {
               {"revoke NAME", "revoke all certificates of a name, and remove its rights"},
               {"revoke FILE", "revoke only this certificate"},
               {"list", "show all certificates with their expiry dates and rights"}}},
+            {using_session(own("tenant", 1, 2, 0, commands::tenant)),
+             "ACTION [NAME] [--LIMIT VALUE]... [--yes]",
+             "create, change, list and delete tenants",
+             {"conclave tenant create red --bytes 2G --write-rate 500",
+              "conclave tenant set red --write-rate default",
+              "conclave tenant list",
+              "conclave tenant delete red"},
+             {{"--bytes SIZE", "size of its znodes and keys, with the history. Default: 2G"},
+              {"--write-rate COUNT", "writes per second, in the whole cluster"},
+              {"--read-rate COUNT", "reads per second, at each server"},
+              {"--byte-rate SIZE", "bytes of requests and answers per second, at each server"},
+              {"--connections COUNT", "connections to each server. Default: 10000"},
+              {"--watches COUNT", "watches at each server. Default: 1000000"},
+              {"--min-session-timeout TIME", "in place of minSessionTimeout"},
+              {"--max-session-timeout TIME", "in place of maxSessionTimeout"},
+              {"--auto-compaction TIME", "how long the history of keys is kept; 0: forever"},
+              {"--yes", "delete: do not ask for confirmation"}},
+             "The command needs the operator token. The value default removes a limit that you "
+             "have set. With the folder of conclaved init, delete also revokes the certificates of "
+             "the tenant.",
+             {{"create NAME", "create an empty tenant"},
+              {"set NAME", "change some of its limits"},
+              {"list", "show the usage and the limits of all tenants"},
+              {"delete NAME", "delete a tenant with all its data"}}},
             {known("getAcl", "[-s] path", 1, 1, 1, commands::get_acl),
              "[-s] PATH",
              "show the access control list (ACL) of a znode",

@@ -3,9 +3,11 @@
 #include "client/shell/arguments.hpp"
 #include "client/shell/command.hpp"
 #include "client/shell/program_options.hpp"
+#include "client/shell/tenant_choice.hpp"
 #include "common/authority/cluster_folder.hpp"
 
 #include <conclave/nearest_word.hpp>
+#include <conclave/tenant.hpp>
 #include <conclave/text.hpp>
 
 #include <fmt/format.h>
@@ -193,6 +195,34 @@ std::optional<early_end> apply_cluster(invocation& to) {
     return std::nullopt;
 }
 
+/// `cert` stays in `default`, which has the revocations, and takes the tenant as an argument.
+std::optional<early_end> apply_tenant(invocation& to) {
+    if (to.tenant.empty() || to.tenant == default_tenant) {
+        return std::nullopt;
+    }
+    if (const auto objection = objection_to_tenant_name(to.tenant)) {
+        return mistake("--tenant: " + *objection);
+    }
+    if (!to.words.empty() && to.words.front() == "cert") {
+        to.words.insert(to.words.begin() + 1, {"--tenant", std::exchange(to.tenant, {})});
+        return std::nullopt;
+    }
+    const authority::cluster_folder folder{to.cluster};
+    if (to.cluster.empty() ||
+        to.tls.certificate != folder.client_credential(authority::operator_name)) {
+        return to.etcd.empty() || !to.cluster.empty()
+                   ? std::nullopt
+                   : std::optional{mistake("--tenant cannot tell to which tenant the port of "
+                                           "--etcd belongs: omit one of the two")};
+    }
+    try {
+        to.tls.certificate = transient_credential(to.cluster, to.tenant);
+    } catch (const std::runtime_error& problem) {
+        return mistake(problem.what());
+    }
+    return std::nullopt;
+}
+
 /// Fills in values that are neither on the command line nor in the configuration file.
 void apply_environment(invocation& to) {
     if (to.etcd_user.empty()) {
@@ -242,6 +272,9 @@ parse_invocation(const std::vector<std::string>& arguments, const ensemble_sourc
     apply_environment(chosen);
     chosen.ensemble = std::move(words.ensemble);
     chosen.words = std::move(words.command);
+    if (const auto end = apply_tenant(chosen)) {
+        return unexpected{*end};
+    }
     return chosen;
 }
 

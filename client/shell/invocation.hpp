@@ -25,6 +25,7 @@ struct invocation {
     /// The section of the configuration file that was used; "": none.
     std::string ensemble;
     std::string cluster; ///< the folder of `conclaved init`; "": none
+    std::string tenant;  ///< "": the one that the connection selects
     bool is_production = false;
     std::string admin;      ///< the admin endpoint, [https://]host:port; "": the servers name it
     std::string token_file; ///< for the admin endpoint; "": none

@@ -54,6 +54,12 @@ void add_connection_options(CLI::App& app, raw_options& to) {
     )
         ->type_name("DIR");
     app.add_option(
+           "--tenant",
+           to.chosen.tenant,
+           "Work in this tenant. With the folder of conclaved init, the operator is its root"
+    )
+        ->type_name("NAME");
+    app.add_option(
            "--timeout",
            to.timeout_ms,
            "Session timeout, and time limit of each operation. Default: 30000"

@@ -101,6 +101,7 @@ outcome<> prepare(invocation& called, program_session& program) {
     chosen.is_login_optional = called.login.name.empty();
     chosen.ensemble = called.ensemble;
     chosen.cluster = called.cluster;
+    chosen.tenant = called.tenant;
     chosen.is_production = called.is_production;
     chosen.admin = called.admin;
     chosen.token_file = called.token_file;

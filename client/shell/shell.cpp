@@ -2,6 +2,7 @@
 
 #include "client/shell/child_process.hpp"
 #include "client/shell/path_text.hpp"
+#include "client/shell/tenant_choice.hpp"
 
 #include <fmt/format.h>
 
@@ -30,6 +31,8 @@ outcome<> shell::connect(std::string servers) {
     chosen_.session.servers = std::move(servers);
     identities_.clear(); // they are not for other servers
     here_ = "/";
+    tenant_of_servers_.clear();
+    is_tenant_checked_ = false;
     return begin_session();
 }
 
@@ -105,9 +108,18 @@ outcome<> shell::renew_session() {
     return begin_session();
 }
 
+outcome<> shell::must_be_in_tenant() {
+    auto checked = is_tenant_checked_ ? outcome<>{} : check_tenant(*this);
+    is_tenant_checked_ = checked.has_value();
+    return checked;
+}
+
 outcome<> shell::must_be_connected() {
     if (!connection_) {
         return failed_as(exit_code::not_connected, "not connected; use connect HOST:PORT");
+    }
+    if (auto checked = must_be_in_tenant(); !checked) {
+        return checked;
     }
     const bool is_lost = connection_->state() == client::session_state::lost;
     // A failed login is tried again: the user may have run kinit since then.

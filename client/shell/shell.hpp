@@ -30,6 +30,7 @@ struct shell_settings {
     bool is_login_optional = false;
     std::string ensemble; ///< its name in the configuration file; "": none
     std::string cluster;  ///< the folder of `conclaved init`; "": none
+    std::string tenant;   ///< "": the one that the connection selects
     bool is_production = false;
     std::string admin;      ///< the admin endpoint; "": the servers name it
     std::string token_file; ///< for the admin endpoint; "": none
@@ -102,6 +103,17 @@ public:
     /// Waits for a session, for a command that needs one only in some cases.
     outcome<> must_be_connected();
 
+    /// Fails if the servers put the shell into another tenant than the chosen one.
+    outcome<> must_be_in_tenant();
+
+    /// The tenant that the admin endpoint is asked about: the chosen one, or else the one that a
+    /// server has named for the shell's connections. "": neither.
+    [[nodiscard]] const std::string& tenant() const {
+        return chosen_.tenant.empty() ? tenant_of_servers_ : chosen_.tenant;
+    }
+
+    void note_tenant_of_servers(std::string name) { tenant_of_servers_ = std::move(name); }
+
     /// Replaces a session that has ended with a new one, and does not wait for a server.
     outcome<> renew_session();
 
@@ -154,6 +166,8 @@ private:
     bool has_quit_ = false;
     bool prints_watches_ = true;
     bool was_open_ = false;
+    std::string tenant_of_servers_;
+    bool is_tenant_checked_ = false;
 };
 
 } // namespace conclave::shell

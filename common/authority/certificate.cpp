@@ -3,6 +3,8 @@
 #include "common/certificates/store.hpp"
 #include "common/certificates/subject_name.hpp"
 
+#include <conclave/tenant.hpp>
+
 #include <fmt/format.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
@@ -49,7 +51,8 @@ certificate describe(X509* of) {
         tls::subject_text(X509_get_subject_name(of)),
         tls::common_name(X509_get_subject_name(of)),
         ::timegm(&expiry),
-        X509_check_ca(of) != 0};
+        X509_check_ca(of) != 0,
+        tls::tenant_in(X509_get_subject_name(of))};
 }
 
 credential describe(const tls::own_identity& of) {
@@ -73,14 +76,20 @@ void set_validity(X509* of, int days, const tls::own_identity* signer) {
     }
 }
 
-void set_names(X509* of, const std::string& name, X509* issuer) {
+bool try_add_attribute(X509_NAME* to, const char* type, const std::string& value) {
+    const auto* const octets = reinterpret_cast<const unsigned char*>(value.c_str());
+    return X509_NAME_add_entry_by_txt(to, type, MBSTRING_UTF8, octets, -1, -1, 0) == 1;
+}
+
+void set_names(X509* of, const client_name& holder, X509* issuer) {
     std::uint64_t serial = 0;
     X509_NAME* const subject = X509_get_subject_name(of);
-    const auto* const octets = reinterpret_cast<const unsigned char*>(name.c_str());
     must(
         RAND_bytes(reinterpret_cast<unsigned char*>(&serial), sizeof serial) == 1 &&
             ASN1_INTEGER_set_uint64(X509_get_serialNumber(of), serial | 1U) == 1 &&
-            X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, octets, -1, -1, 0) == 1 &&
+            (holder.tenant.empty() ||
+             try_add_attribute(subject, "OU", std::string{tenant_unit_prefix} + holder.tenant)) &&
+            try_add_attribute(subject, "CN", holder.name) &&
             X509_set_issuer_name(of, X509_get_subject_name(issuer)) == 1,
         "name a certificate"
     );
@@ -89,7 +98,7 @@ void set_names(X509* of, const std::string& name, X509* issuer) {
 /// P-256 is the curve that Java 8, Go and OpenSSL all accept.
 /// @param signer  null for a certificate that signs itself
 credential create(
-    const std::string& name,
+    const client_name& name,
     int days,
     std::vector<extension> extensions,
     const tls::own_identity* signer
@@ -123,7 +132,7 @@ credential create(
 
 credential issue(
     const std::filesystem::path& authority,
-    const std::string& name,
+    const client_name& name,
     int days,
     std::vector<extension> extensions
 ) {
@@ -161,7 +170,7 @@ std::string certificate::expiry_date() const {
 
 credential create_authority(const std::string& title) {
     return create(
-        fmt::format("{} {}", title, random_digits(4)),
+        {fmt::format("{} {}", title, random_digits(4))},
         authority_validity_days,
         {{NID_basic_constraints, "critical,CA:TRUE,pathlen:0"},
          {NID_key_usage, "critical,keyCertSign,cRLSign"}},
@@ -170,8 +179,8 @@ credential create_authority(const std::string& title) {
 }
 
 credential
-issue_for_client(const std::filesystem::path& authority, const std::string& name, int days) {
-    return issue(authority, name, days, {{NID_ext_key_usage, "clientAuth"}});
+issue_for_client(const std::filesystem::path& authority, const client_name& holder, int days) {
+    return issue(authority, holder, days, {{NID_ext_key_usage, "clientAuth"}});
 }
 
 credential issue_for_server(
@@ -184,7 +193,7 @@ credential issue_for_server(
     names.pop_back();
     return issue(
         authority,
-        hosts.front().substr(0, ub_common_name),
+        {hosts.front().substr(0, ub_common_name)},
         days,
         {{NID_ext_key_usage, "serverAuth,clientAuth"}, {NID_subject_alt_name, names}}
     );

@@ -18,11 +18,18 @@ struct certificate {
     std::string name;        ///< the common name, which is its etcd user; may be empty
     std::time_t expiry = 0;
     bool is_authority = false;
+    std::string tenant{}; ///< empty: `default`
 
     [[nodiscard]] bool has_expired() const { return expiry < std::time(nullptr); }
 
     /// Such as "2029-04-09", in UTC.
     [[nodiscard]] std::string expiry_date() const;
+};
+
+/// The holder of a client certificate. Each tenant has names of its own.
+struct client_name {
+    std::string name;
+    std::string tenant{}; ///< empty: `default`
 };
 
 /// A private key with its certificate. Both go into one file, so that one rename replaces them.
@@ -39,7 +46,7 @@ struct credential {
 /// Creates a certificate that is valid only for clients.
 /// @param authority  a file with the key and the certificate of the CA
 [[nodiscard]] credential
-issue_for_client(const std::filesystem::path& authority, const std::string& name, int days);
+issue_for_client(const std::filesystem::path& authority, const client_name& holder, int days);
 
 /// Creates a certificate for a server, which is also a client of the other servers.
 /// @param hosts  names and addresses; the first one becomes the common name

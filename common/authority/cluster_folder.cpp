@@ -131,7 +131,7 @@ void cluster_folder::create_secrets() const {
         write_file(operator_file(token_name), fmt::format("{}{}\n", operator_token_prefix, digits));
     }
     if (!fs::exists(client_credential(operator_name))) {
-        issue_client(std::string{operator_name}, usual_validity_days);
+        issue_client({std::string{operator_name}}, usual_validity_days);
     }
 }
 
@@ -164,9 +164,13 @@ void cluster_folder::save_hosts(const std::vector<host>& all) const {
     write_file(operator_file(hosts_name), content);
 }
 
-certificate cluster_folder::issue_client(const std::string& name, int days) const {
-    const credential made = issue_for_client(operator_file(client_authority_name), name, days);
-    const fs::path file = client_credential(name);
+credential cluster_folder::sign_client(const client_name& holder, int days) const {
+    return issue_for_client(operator_file(client_authority_name), holder, days);
+}
+
+certificate cluster_folder::issue_client(const client_name& holder, int days) const {
+    const credential made = sign_client(holder, days);
+    const fs::path file = client_credential(holder.name, holder.tenant);
     make_directory(file.parent_path().parent_path());
     make_directory(file.parent_path());
     record(made.shown);
@@ -254,7 +258,10 @@ std::vector<recorded_certificate> cluster_folder::certificates() const {
     return all;
 }
 
-fs::path cluster_folder::client_credential(std::string_view name) const {
+fs::path cluster_folder::client_credential(std::string_view name, std::string_view tenant) const {
+    if (!tenant.empty()) { // no name of `default` has an @
+        return root_ / "clients" / fmt::format("{}@{}", name, tenant) / "client.pem";
+    }
     return name == operator_name ? operator_file("root.pem")
                                  : root_ / "clients" / name / "client.pem";
 }

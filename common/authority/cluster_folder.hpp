@@ -60,8 +60,11 @@ public:
     void save_hosts(const std::vector<host>& all) const;
 
     /// Both record the new certificate, and then replace the file that holds the key.
-    certificate issue_client(const std::string& name, int days) const;
+    certificate issue_client(const client_name& holder, int days) const;
     certificate issue_server(const std::string& host_name, int days) const;
+
+    /// Writes nothing.
+    [[nodiscard]] credential sign_client(const client_name& holder, int days) const;
 
     void record(const certificate& which) const;
     void record_revocation(const certificate& which) const;
@@ -84,7 +87,8 @@ public:
     }
 
     /// The key and the certificate of the operator or of an application.
-    [[nodiscard]] std::filesystem::path client_credential(std::string_view name) const;
+    [[nodiscard]] std::filesystem::path
+    client_credential(std::string_view name, std::string_view tenant = {}) const;
 
     [[nodiscard]] std::filesystem::path record_of(const certificate& which) const;
 

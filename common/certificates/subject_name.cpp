@@ -1,6 +1,7 @@
 #include "common/certificates/subject_name.hpp"
 
 #include <conclave/path.hpp>
+#include <conclave/tenant.hpp>
 
 #include <fmt/format.h>
 #include <openssl/objects.h>
@@ -8,6 +9,7 @@
 #include <array>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace conclave::tls {
 
@@ -106,6 +108,19 @@ void append_attribute(bytes& to, const X509_NAME_ENTRY* entry) {
     append_escaped(to, utf8::replace_invalid(octets));
 }
 
+/// Returns the values of all attributes of that type, in UTF-8.
+std::vector<bytes> values_in(const X509_NAME* name, int type) {
+    std::vector<bytes> values;
+    for (int index = -1; (index = X509_NAME_get_index_by_NID(name, type, index)) >= 0;) {
+        const ASN1_STRING* const value = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, index));
+        unsigned char* converted = nullptr;
+        const int size = ASN1_STRING_to_UTF8(&converted, value);
+        values.push_back(size > 0 ? bytes(converted, converted + size) : bytes{});
+        OPENSSL_free(converted);
+    }
+    return values;
+}
+
 } // namespace
 
 bytes subject_text(const X509_NAME* name) {
@@ -129,17 +144,21 @@ bytes subject_text(const X509_NAME* name) {
 }
 
 bytes common_name(const X509_NAME* name) {
-    for (int index = X509_NAME_entry_count(name) - 1; index >= 0; --index) {
-        const X509_NAME_ENTRY* const entry = X509_NAME_get_entry(name, index);
-        if (OBJ_obj2nid(X509_NAME_ENTRY_get_object(entry)) == NID_commonName) {
-            unsigned char* converted = nullptr;
-            const int size = ASN1_STRING_to_UTF8(&converted, X509_NAME_ENTRY_get_data(entry));
-            bytes text = size > 0 ? bytes(converted, converted + size) : bytes{};
-            OPENSSL_free(converted);
-            return text;
-        }
+    const std::vector<bytes> all = values_in(name, NID_commonName);
+    return all.empty() ? bytes{} : all.back();
+}
+
+bytes tenant_in(const X509_NAME* name) {
+    std::vector<bytes> units = values_in(name, NID_organizationalUnitName);
+    std::erase_if(units, [](const bytes& each) { return !each.starts_with(tenant_unit_prefix); });
+    if (units.empty()) {
+        return {};
     }
-    return {};
+    const bytes tenant = units.front().substr(tenant_unit_prefix.size());
+    if (units.size() > 1 || tenant.empty()) {
+        return units.front();
+    }
+    return tenant == default_tenant ? bytes{} : tenant;
 }
 
 } // namespace conclave::tls

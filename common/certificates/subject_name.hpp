@@ -16,4 +16,8 @@ namespace conclave::tls {
 /// Returns the last common name, which is the one that etcd uses; empty if there is none.
 [[nodiscard]] bytes common_name(const X509_NAME* name);
 
+/// Returns the tenant that an organizational unit (OU) selects; empty for `default`. Units that
+/// select several tenants, or none, give a name that no tenant can have.
+[[nodiscard]] bytes tenant_in(const X509_NAME* name);
+
 } // namespace conclave::tls

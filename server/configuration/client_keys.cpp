@@ -1,5 +1,6 @@
 /// Declares the keys about ZooKeeper clients: their connections, sessions, requests and tree.
 #include "server/configuration/key_topics.hpp"
+#include "server/configuration/tenant_ports.hpp"
 
 namespace conclave::configuration {
 
@@ -49,6 +50,10 @@ key_topic connection_keys(draft& into) {
         {java_flag("clientTcpKeepAlive", network.tcp_keep_alive),
          "Let the operating system probe idle client connections (TCP keepalive). This is rarely "
          "needed, because sessions have their own heartbeats."},
+        {custom("tenant.*", std::bind_front(add_tenant_port, std::ref(into.values))),
+         "tenant.NAME.clientPort and tenant.NAME.etcd.clientPort open a port without TLS for one "
+         "tenant (docs/tenants.md), at clientPortAddress or etcd.clientPortAddress. Every client "
+         "that can reach such a port can use the tenant."},
         {limit("maxClientCnxns", network.connection_count_max_per_address),
          "Maximum number of connections from one address. 0 means no limit. Raise it if many "
          "clients share an address."},

@@ -44,6 +44,15 @@ struct scrub_options {
     bool begins_at_start = false;                                ///< etcd's `InitialCorruptCheck`
 };
 
+/// A port without TLS whose connections belong to one tenant.
+struct tenant_port {
+    std::string tenant;
+    bool is_for_etcd = false;
+    endpoint at;
+
+    friend bool operator==(const tenant_port&, const tenant_port&) = default;
+};
+
 /// The port for etcd clients. Empty listeners: there is none. The program `etcd` may give the path
 /// of a Unix socket as a host.
 struct etcd_options {
@@ -110,7 +119,8 @@ struct settings {
     // Client connections.
     std::vector<endpoint> listeners{{"127.0.0.1", 2181}}; ///< empty: only secure ones
     std::vector<endpoint> secure_listeners;               ///< for TLS only
-    std::uint32_t throttle_request_count_max = 0;         ///< 0: no throttle
+    std::vector<tenant_port> tenant_ports{};
+    std::uint32_t throttle_request_count_max = 0; ///< 0: no throttle
     std::uint32_t connection_weight_local = 1;
 
     // Storage.

@@ -1,5 +1,6 @@
 #include "server/configuration/configuration.hpp"
 #include "server/configuration/known_keys.hpp"
+#include "server/configuration/tenant_ports.hpp"
 
 #include <fmt/format.h>
 
@@ -33,6 +34,7 @@ auto other_values(const settings& of) {
         of.initialize_file_present,
         of.configuration_file,
         of.members,
+        of.tenant_ports,
         of.sasl,
         of.etcd.port_is_optional
     );
@@ -87,6 +89,9 @@ std::vector<std::string> describe(const settings& values) {
         );
     }
     describe_members(values.members, lines);
+    for (const tenant_port& each : values.tenant_ports) {
+        lines.push_back(fmt::format("{}={}", key_of(each), each.at.port));
+    }
     std::sort(lines.begin(), lines.end());
     return lines;
 }

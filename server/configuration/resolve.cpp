@@ -276,7 +276,8 @@ private:
 
     void check_any_listener() {
         if (from_.client_port_is_off && values_.secure_listeners.empty() &&
-            values_.etcd.listeners.empty() && values_.etcd.secure_listeners.empty()) {
+            values_.tenant_ports.empty() && values_.etcd.listeners.empty() &&
+            values_.etcd.secure_listeners.empty()) {
             out_.error(
                 at("clientPort"),
                 "clientPort=off leaves no port for clients; set etcd.clientPort or secureClientPort"

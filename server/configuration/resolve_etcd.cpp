@@ -1,5 +1,6 @@
 #include "server/configuration/resolve_etcd.hpp"
 
+#include "server/configuration/tenant_ports.hpp"
 #include "server/core/etcd/service/member_identity.hpp"
 
 #include <fmt/format.h>
@@ -30,7 +31,9 @@ public:
 
     void run() {
         settle_listeners();
+        settle_tenant_ports(from_, out_);
         settle_compaction();
+        settle_tenant_urls();
         settle_advertised_urls();
         check_origins();
     }
@@ -145,6 +148,20 @@ private:
             return;
         }
         service_.compaction_period = *period;
+    }
+
+    /// A tenant's port is on the host that the operator has advertised, if there is one.
+    void settle_tenant_urls() {
+        const std::optional<endpoint> advertised =
+            service_.client_urls.empty() ? std::nullopt
+                                         : etcd::parse_url(service_.client_urls.front());
+        for (const tenant_port& each : values_.tenant_ports) {
+            if (each.is_for_etcd) {
+                values_.core.tenant_client_urls[each.tenant] = {
+                    advertised ? "http://" + to_string(endpoint{advertised->host, each.at.port})
+                               : url_of("http", each.at)};
+            }
+        }
     }
 
     /// Clients that ask for the members connect to these addresses.

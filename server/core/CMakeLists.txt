@@ -8,5 +8,6 @@ add_subdirectory(zookeeper/service)
 add_subdirectory(etcd/kv)
 add_subdirectory(etcd/service)
 add_subdirectory(entries)
+add_subdirectory(tenants)
 
-conclave_library(conclave-core USES conclave-replica conclave-zookeeper-service conclave-etcd-service)
+conclave_library(conclave-core USES conclave-replica conclave-zookeeper-service conclave-etcd-service conclave-tenants)

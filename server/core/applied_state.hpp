@@ -3,15 +3,33 @@
 
 #include "server/core/etcd/kv/state/state.hpp"
 #include "server/core/replica/applied_history.hpp"
+#include "server/core/tenants/directory.hpp"
 #include "server/core/zookeeper/service/znode_state.hpp"
 
+#include <map>
 #include <memory>
 #include <optional>
 
 namespace conclave::core {
 
-/// The history, the znodes with their sessions, and the keys. Offline tools replay a log or a
-/// backup into it; a running server has the same three parts in its replica and its services.
+/// The znodes with their sessions, and the keys, of one tenant.
+struct tenant_state {
+    /// `over` must outlive this. @throws rows::corrupt_state if a row is damaged
+    tenant_state(rows::write_buffer& over, std::uint64_t fresh_hash_seed);
+
+    [[nodiscard]] result<zookeeper::write_result, zookeeper::misfit> apply(
+        const zab::entry& next, const entries::transaction& what, tree::change_listener& listener
+    );
+
+    [[nodiscard]] rows::digest digest() const;
+
+    rows::write_buffer& rows;
+    zookeeper::znode_state znodes;
+    kv::state keys;
+};
+
+/// The history, and the state of each tenant. Offline tools replay a log or a backup into it; a
+/// running server has the same parts in its replica and its services.
 class applied_state {
 public:
     /// Continues with the state that `rows` hold; `rows` must outlive this.
@@ -19,8 +37,8 @@ public:
     /// @throws rows::corrupt_state if a row is damaged
     explicit applied_state(rows::write_buffer& rows, std::uint64_t fresh_hash_seed = 0);
 
-    /// Applies the next committed entry. A write in it is answered by the result. Events go to
-    /// `listener`.
+    /// Applies the next committed entry. A write in it is answered by the result. The events of
+    /// `default` go to `listener`.
     [[nodiscard]] result<zookeeper::write_result, zookeeper::misfit>
     apply(const zab::entry& next, tree::change_listener& listener);
 
@@ -46,17 +64,39 @@ public:
     /// Equal on all servers that applied the same entries.
     [[nodiscard]] rows::digest digest() const;
 
-    [[nodiscard]] const zookeeper::znode_state& znodes() const { return znodes_; }
+    // These three are of the tenant `default`.
 
-    [[nodiscard]] const tree::tree& nodes() const { return znodes_.nodes(); }
+    [[nodiscard]] const zookeeper::znode_state& znodes() const { return default_.znodes; }
 
-    [[nodiscard]] const kv::state& keys() const { return keys_; }
+    [[nodiscard]] const tree::tree& nodes() const { return default_.znodes.nodes(); }
+
+    [[nodiscard]] const kv::state& keys() const { return default_.keys; }
+
+    /// True if there are tenants other than `default`.
+    [[nodiscard]] bool has_tenants() const { return !others_.empty(); }
+
+    /// Visits `default` first.
+    void for_each_tenant(function_ref<void(const tenant_state&)> visit) const;
 
 private:
+    struct further_tenant {
+        further_tenant(rows::write_buffer& whole, tenant_id id, std::uint64_t fresh_hash_seed)
+            : rows(whole, id), state(rows, fresh_hash_seed) {}
+
+        rows::write_buffer rows;
+        tenant_state state;
+    };
+
+    void add_tenant(tenant_id id);
+    void change_each_tenant(function_ref<void(tenant_state&)> change);
+    [[nodiscard]] result<zookeeper::write_result, zookeeper::misfit>
+    apply_of_tenants(const zab::entry& next);
+
     rows::write_buffer& rows_;
-    zookeeper::znode_state znodes_;
-    kv::state keys_;
+    tenant_state default_;
     replica::applied_history history_;
+    tenants::directory directory_;
+    std::map<tenant_id, further_tenant> others_;
 };
 
 } // namespace conclave::core

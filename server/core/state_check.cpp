@@ -18,7 +18,7 @@ using rows::table;
 }
 
 /// Counts all rows of the table, including those that no path leads to.
-std::int64_t count_whole_nodes(const rows::table_reader& tables) {
+std::int64_t count_whole_nodes(const rows::write_buffer& tables) {
     std::int64_t count = 0;
     tables.scan(table::node, {}, [&](bytes_view /*key*/, bytes_view value) {
         if (!tree::decode_node(value)) {
@@ -30,7 +30,7 @@ std::int64_t count_whole_nodes(const rows::table_reader& tables) {
     return count;
 }
 
-std::int64_t count_sessions(const rows::table_reader& tables) {
+std::int64_t count_sessions(const rows::write_buffer& tables) {
     std::int64_t count = 0;
     tables.scan(table::session, {}, [&](bytes_view key, bytes_view value) {
         session_id id;
@@ -49,7 +49,7 @@ std::int64_t count_sessions(const rows::table_reader& tables) {
 }
 
 /// Checks that each row of table ephemeral names an existing session and a node that it owns.
-void check_ephemerals(const tree::tree& nodes, const rows::table_reader& tables) {
+void check_ephemerals(const tree::tree& nodes, const rows::write_buffer& tables) {
     for (const auto& [session, paths] : nodes.ephemerals()) {
         bytes key;
         jute::writer{key}(session);
@@ -71,29 +71,17 @@ void check_ephemerals(const tree::tree& nodes, const rows::table_reader& tables)
     }
 }
 
-} // namespace
-
-state_facts check_state(rows::table_reader& tables) {
-    rows::write_buffer rows{tables};
-    if (const std::optional<bytes_view> row = tables.get(table::meta, replica::history_key); !row) {
-        rows::require_new(rows, rows::table_owner::zookeeper, table::meta, replica::history_key);
-    } else if (!replica::decode_history_row(*row)) {
-        refuse_state("row history of table meta, which holds its zxid, is damaged");
-    }
-    const std::int64_t node_row_count = count_whole_nodes(tables);
-    const applied_state state{rows}; // refuses what the start of a server refuses
-    if (!tables.get(table::meta, "hash_seed")) {
-        return {}; // the state is new
-    }
-    const tree::tree& nodes = state.nodes();
+state_facts check_tenant(const tenant_state& state) {
+    const tree::tree& nodes = state.znodes.nodes();
+    const std::int64_t node_row_count = count_whole_nodes(state.rows);
     state_facts found{
         nodes.node_count() - 1,
         nodes.data_size(),
-        count_sessions(tables),
+        count_sessions(state.rows),
         nodes.ephemeral_count(),
         std::nullopt,
-        state.digest()};
-    check_ephemerals(nodes, tables);
+        {}};
+    check_ephemerals(nodes, state.rows);
     if (node_row_count != found.node_count) {
         refuse_state(fmt::format(
             "table node has {} rows, but the stored node count is {}",
@@ -104,10 +92,29 @@ state_facts check_state(rows::table_reader& tables) {
     if (nodes.compute_digest() != nodes.current_digest()) {
         refuse_state("the digest of its nodes differs from the stored digest");
     }
-    if (const kv::row_facts keys = state.keys().check_rows([] {}); state.keys().is_active()) {
+    if (const kv::row_facts keys = state.keys.check_rows([] {}); state.keys.is_active()) {
         found.keys = keys;
     }
     return found;
+}
+
+} // namespace
+
+state_facts check_state(rows::table_reader& tables) {
+    rows::write_buffer rows{tables};
+    if (const std::optional<bytes_view> row = tables.get(table::meta, replica::history_key); !row) {
+        rows::require_new(rows, rows::table_owner::zookeeper, table::meta, replica::history_key);
+    } else if (!replica::decode_history_row(*row)) {
+        refuse_state("row history of table meta, which holds its zxid, is damaged");
+    }
+    const applied_state state{rows}; // refuses what the start of a server refuses
+    if (!tables.get(table::meta, "hash_seed")) {
+        return {}; // the state is new
+    }
+    std::vector<state_facts> all;
+    state.for_each_tenant([&](const tenant_state& each) { all.push_back(check_tenant(each)); });
+    all.front().digest = state.digest();
+    return all.front();
 }
 
 } // namespace conclave::core

@@ -9,6 +9,7 @@
 
 namespace conclave::core {
 
+/// The counts are those of the tenant `default`.
 struct state_facts {
     std::int64_t node_count = 0;
     std::int64_t data_size = 0;

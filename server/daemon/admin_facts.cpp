@@ -44,6 +44,20 @@ std::string admin_address_text(const configuration::settings& configured, std::u
     return configured.admin_forces_https ? "https://" + address : address;
 }
 
+std::string etcd_addresses_of_tenant(const configuration::settings& configured, bytes_view tenant) {
+    configuration::etcd_options own;
+    for (const configuration::tenant_port& each : configured.tenant_ports) {
+        if (each.is_for_etcd && each.tenant == tenant) {
+            own.listeners.push_back(each.at);
+        }
+    }
+    own.secure_listeners = configured.etcd.secure_listeners;
+    if (configured.etcd.ports_are_unified) {
+        own.secure_listeners.append_range(configured.etcd.listeners);
+    }
+    return etcd_addresses_text(own);
+}
+
 std::string etcd_addresses_text(const configuration::etcd_options& configured) {
     std::string text;
     const auto add = [&text](const char* scheme, const std::vector<endpoint>& listeners) {

@@ -21,6 +21,10 @@ admin_address_text(const configuration::settings& configured, std::uint16_t port
 /// first.
 [[nodiscard]] std::string etcd_addresses_text(const configuration::etcd_options& configured);
 
+/// The same for a tenant other than `default`: its own port, and those with TLS.
+[[nodiscard]] std::string
+etcd_addresses_of_tenant(const configuration::settings& configured, bytes_view tenant);
+
 [[nodiscard]] std::vector<admin::link_facts>
 make_link_facts(const std::vector<net::peer_status>& peers);
 

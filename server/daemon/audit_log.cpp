@@ -92,6 +92,7 @@ bytes audit_line(const replica::audit_event& event, bytes_view server_user) {
     append_field(line, "znode_type", event.node_type);
     append_field(line, "acl", event.acl);
     append_field(line, "target", event.target);
+    append_field(line, "tenant", event.tenant);
     append_field(line, "result", is_invoked ? "invoked" : event.succeeded ? "success" : "failure");
     return line;
 }

@@ -44,22 +44,21 @@ public:
     [[nodiscard]] console_calls* console() { return is_open() ? &console_calls_ : nullptr; }
 
 private:
-    [[nodiscard]] bool wants_call(const kv::call& what) const override {
-        return replica_.etcd().wants_call(what);
-    }
-
-    [[nodiscard]] bool wants_message(kv::call_id from) const override {
-        return replica_.etcd().wants_message(from);
-    }
-
+    [[nodiscard]] bool
+    on_open(std::uint32_t connection, bytes_view tenant, bytes_view peer) override;
+    [[nodiscard]] bool wants_call(const kv::call& what) const override;
+    [[nodiscard]] bool wants_message(kv::call_id from) const override;
     std::size_t begin(std::span<const kv::call> calls) override;
     void on_message(kv::call_id from, bytes_view message) override;
     void on_sent(kv::call_id of, std::size_t size) override;
     void on_gone(kv::call_id gone) override;
     void on_closed(std::uint32_t connection) override;
-    [[nodiscard]] std::shared_ptr<const bytes> metrics() override;
+    [[nodiscard]] std::shared_ptr<const bytes> metrics(std::uint32_t connection) override;
 
     void follow_availability();
+    void watch_health(etcd::service& of);
+    [[nodiscard]] admin::call_observer* observer_of(std::uint32_t connection);
+    void observe(std::span<const kv::call_output> answers);
     void deliver(std::vector<kv::call_output> answers);
 
     core::server& replica_;
@@ -69,6 +68,7 @@ private:
     boost::asio::steady_timer drain_timer_{loop_.context()};
     bool is_draining_ = false;
     bool has_clients_ = false; ///< during a stop: not all of their connections are closed
+    std::vector<kv::call_output> refusals_; ///< of calls that no tenant serves
     console_calls console_calls_{*this};
     std::optional<etcd::password_workers> passwords_;
     std::unique_ptr<etcd::endpoint> endpoint_;

@@ -1,5 +1,6 @@
 #include "server/daemon/etcd_settings.hpp"
 
+#include "server/daemon/network_settings.hpp"
 #include "server/daemon/tls_settings.hpp"
 #include "server/disk/store/system/memory_limit.hpp"
 
@@ -18,6 +19,7 @@ probe_settings(const configuration::etcd_options& options, net::network_settings
     made.client_name = "probes and metrics";
     made.listeners.clear();
     made.secure_listeners.clear();
+    made.tenant_listeners.clear();
     for (const configuration::endpoint& each : options.metrics_listeners) {
         made.listeners.push_back({each.host, each.port});
     }
@@ -49,6 +51,7 @@ etcd::endpoint_settings make_etcd_settings(const configuration::settings& config
     for (const configuration::endpoint& each : options.secure_listeners) {
         network.secure_listeners.push_back({each.host, each.port});
     }
+    network.tenant_listeners = tenant_listeners(configured, true);
     network.tls = etcd_tls_settings(configured);
     network.listen_backlog = configured.network.listen_backlog;
     // Clients may be silent for hours, and a lost one would keep its watches.

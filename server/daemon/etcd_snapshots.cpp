@@ -14,9 +14,16 @@
 
 namespace conclave {
 
-void etcd_snapshots::after_batch(std::vector<kv::call_output>& answers) {
+void etcd_snapshots::after_batch(
+    std::span<const kv::call_id> calls, std::vector<kv::call_output>& answers
+) {
     constexpr std::size_t count_max = 8;
-    for (const kv::call_id each : server_.etcd().take_snapshot_calls()) {
+    for (const kv::call_id each : calls) {
+        const auto& listed = server_.tenants().etcd_connections();
+        const tenants::tenant* const own = listed.find(each.connection);
+        if (own == nullptr && listed.contains(each.connection)) {
+            continue; // its tenant was deleted, and the port closes the connection
+        }
         if (transfers_.size() == count_max && !try_make_room(each)) {
             answers.push_back({each, {}, nullptr, kv::error::too_many_requests});
             continue;
@@ -24,8 +31,12 @@ void etcd_snapshots::after_batch(std::vector<kv::call_output>& answers) {
         const auto now = std::chrono::steady_clock::now();
         // A server with a leader admits the call only after a barrier.
         const bool counts =
+            own == nullptr &&
             admin::counts_as_backup(server_, admin::backup_content::keys, server_.is_serving());
-        await_checkpoint(each, transfers_[each] = {server_.last_applied(), now, now, counts});
+        const tenant_id tenant = own != nullptr ? own->id() : tenant_id{};
+        await_checkpoint(
+            each, transfers_[each] = {server_.last_applied(), now, now, counts, tenant}
+        );
     }
     std::move(output_.begin(), output_.end(), std::back_inserter(answers));
     output_.clear();
@@ -80,7 +91,9 @@ void etcd_snapshots::open(kv::call_id id) {
     }
     download& which = transfers_.at(id);
     which.written_count_min = state_.written_count() + 1; // in case this checkpoint is too old
-    which.source = std::make_shared<snapshot_messages>(id, *std::move(view), which.needed, state_);
+    which.source = std::make_shared<snapshot_messages>(
+        id, *std::move(view), which.tenant, which.needed, state_
+    );
     read_more(id, which);
 }
 

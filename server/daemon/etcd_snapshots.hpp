@@ -33,7 +33,7 @@ public:
     void review();
 
     /// To be called after each batch of the core: takes new calls, and appends what is to be sent.
-    void after_batch(std::vector<kv::call_output>& answers);
+    void after_batch(std::span<const kv::call_id> calls, std::vector<kv::call_output>& answers);
 
     void on_sent(kv::call_id of, std::size_t size);
 
@@ -45,6 +45,7 @@ private:
         std::chrono::steady_clock::time_point begun;
         std::chrono::steady_clock::time_point last_progress;
         bool counts_as_backup = false;
+        tenant_id tenant{};
         std::uint64_t written_count_min = 0; ///< see `reader_request`
         std::shared_ptr<reader_request> request{};
         std::shared_ptr<snapshot_messages> source{}; ///< null while it waits for the checkpoint

@@ -1,5 +1,6 @@
 #include "server/daemon/event_history.hpp"
 
+#include "server/core/entries/tenant_entry.hpp"
 #include "server/core/zab/entry.hpp"
 #include "server/core/zookeeper/tree/reserved.hpp"
 #include "server/disk/log/history_reader.hpp"
@@ -23,7 +24,7 @@ account append_events(const zab::entry& of, std::vector<admin::watch_event>& to)
     if (of.kind == zab::entry_kind::activation) {
         to.push_back({of.at, event_type::data_changed, bytes{tree::config_path}});
     }
-    if (of.kind != zab::entry_kind::application) {
+    if (of.kind != zab::entry_kind::application || entries::is_of_tenants(of.body)) {
         return account::whole;
     }
     const auto what = entries::decode_transaction(of.body);

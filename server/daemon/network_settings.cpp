@@ -10,6 +10,17 @@
 
 namespace conclave {
 
+std::vector<net::tenant_listener>
+tenant_listeners(const configuration::settings& configured, bool are_for_etcd) {
+    std::vector<net::tenant_listener> found;
+    for (const configuration::tenant_port& each : configured.tenant_ports) {
+        if (each.is_for_etcd == are_for_etcd) {
+            found.push_back({each.tenant, {each.at.host, each.at.port}});
+        }
+    }
+    return found;
+}
+
 net::network_settings make_network_settings(const configuration::settings& configured) {
     net::network_settings made = configured.network;
     for (const configuration::endpoint& each : configured.listeners) {
@@ -18,6 +29,7 @@ net::network_settings make_network_settings(const configuration::settings& confi
     for (const configuration::endpoint& each : configured.secure_listeners) {
         made.secure_listeners.push_back({each.host, each.port});
     }
+    made.tenant_listeners = tenant_listeners(configured, false);
     made.tls = client_tls_settings(configured);
     made.common.descriptor_count_max = plan_descriptors(configured).client_count_max;
     // An operator who raises the size of a request must not lose writers for it.

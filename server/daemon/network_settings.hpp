@@ -14,6 +14,9 @@ namespace conclave {
 [[nodiscard]] net::network_settings make_network_settings(const configuration::settings& configured
 );
 
+[[nodiscard]] std::vector<net::tenant_listener>
+tenant_listeners(const configuration::settings& configured, bool are_for_etcd);
+
 /// For the connections between servers. `storage` is the id of this server's data directory, `boot`
 /// that of this start.
 [[nodiscard]] net::peer_network_settings make_peer_settings(

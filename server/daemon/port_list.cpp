@@ -1,5 +1,7 @@
 #include "server/daemon/port_list.hpp"
 
+#include "server/configuration/tenant_ports.hpp"
+
 #include <conclave/log_line.hpp>
 #include <conclave/server_list.hpp>
 
@@ -10,7 +12,7 @@ namespace conclave {
 namespace {
 
 struct listed_port {
-    std::string_view key;
+    std::string key;
     std::string_view purpose;
     endpoint at;
 };
@@ -21,11 +23,16 @@ list_ports(const configuration::settings& configured, const missing_ports& missi
     const auto add =
         [&ports](std::string_view key, std::string_view purpose, const std::vector<endpoint>& all) {
             for (const endpoint& each : all) {
-                ports.push_back({key, purpose, each});
+                ports.push_back({std::string{key}, purpose, each});
             }
         };
     add("clientPort", "ZooKeeper clients", configured.listeners);
     add("secureClientPort", "ZooKeeper clients with TLS", configured.secure_listeners);
+    for (const configuration::tenant_port& each : configured.tenant_ports) {
+        add(key_of(each),
+            each.is_for_etcd ? "etcd clients of a tenant" : "ZooKeeper clients of a tenant",
+            {each.at});
+    }
     if (missing.etcd.empty()) {
         add("etcd.clientPort", "etcd clients", configured.etcd.listeners);
         add("etcd.secureClientPort", "etcd clients with TLS", configured.etcd.secure_listeners);

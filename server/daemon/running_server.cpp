@@ -95,7 +95,7 @@ running_server::running_server(
             audit_->append(std::move(events));
         };
         loop_.set_audit(append);
-        view_.calls().set_audit(append);
+        view_.set_audit(append);
     }
     loop_.set_revocation_receiver(
         std::bind_front(&tls::revocations::replace, configured.client_tls.revoked)
@@ -234,11 +234,11 @@ net::word_port running_server::make_word_port(const configuration::settings& con
             const std::optional<std::size_t> size = admin::word_argument_size(word);
             return size && !configuration::allows_four_letter_word(configured, word) ? 0 : size;
         },
-        [this](bytes_view word, bytes_view argument, replica::instant now) {
-            return words_.answer(word, argument, now);
+        [this](bytes_view tenant, bytes_view word, bytes_view argument, replica::instant now) {
+            return words_.answer(word, argument, now, tenant);
         },
-        [this](bytes_view word, const net::word_port::receiver& reply) {
-            return listed_words_.try_add(word, reply);
+        [this](bytes_view tenant, bytes_view word, const net::word_port::receiver& reply) {
+            return listed_words_.try_add(tenant, word, reply);
         }};
 }
 
@@ -283,7 +283,11 @@ admin::view_settings running_server::make_view_settings(const configuration::set
     made.etcd_addresses = [this, &configured] {
         return etcd_.is_open() ? etcd_addresses_text(configured.etcd) : std::string{};
     };
-    made.key_quota = settings_.keys.quota;
+    made.etcd_addresses_of_tenant =
+        std::bind_front(etcd_addresses_of_tenant, std::cref(configured));
+    for (const net::tenant_listener& each : tenant_listeners(configured, false)) {
+        made.tenant_client_ports[each.tenant] = each.at.port;
+    }
     made.summaries = [this] {
         return std::vector{
             make_summary("fsynctime", storage_.sync_statistics()),

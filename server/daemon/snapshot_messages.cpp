@@ -8,7 +8,11 @@
 namespace conclave {
 
 snapshot_messages::snapshot_messages(
-    kv::call_id to, std::unique_ptr<store::checkpoint_view> of, zxid needed, state_store& state
+    kv::call_id to,
+    std::unique_ptr<store::checkpoint_view> of,
+    tenant_id tenant,
+    zxid needed,
+    state_store& state
 )
     : to_(to) {
     struct reading {
@@ -16,18 +20,20 @@ snapshot_messages::snapshot_messages(
         std::unique_ptr<archive::etcd_snapshot_writer> file{};
     };
 
-    auto encode =
-        [this, needed, from = std::make_shared<reading>(reading{std::move(of)})](bytes& out) {
-            if (!from->file) {
-                from->file = std::make_unique<archive::etcd_snapshot_writer>(from->view->tables());
-                is_too_old_ = !from->file->has_orders_up_to(needed);
-                return true;
-            }
-            from->file->write(out, read_size);
-            from->view->tables().require_readable();
-            unwritten_size_ = out.empty() ? 0 : from->file->unwritten_size(); // it measures first
-            return !from->file->is_complete();
-        };
+    auto encode = [this, tenant, needed, from = std::make_shared<reading>(reading{std::move(of)})](
+                      bytes& out
+                  ) {
+        if (!from->file) {
+            from->file =
+                std::make_unique<archive::etcd_snapshot_writer>(from->view->tables(), tenant);
+            is_too_old_ = !from->file->has_orders_up_to(needed);
+            return true;
+        }
+        from->file->write(out, read_size);
+        from->view->tables().require_readable();
+        unwritten_size_ = out.empty() ? 0 : from->file->unwritten_size(); // it measures first
+        return !from->file->is_complete();
+    };
     source_ = state.begin_transfer(std::move(encode), transfer::receiver::backup);
 }
 

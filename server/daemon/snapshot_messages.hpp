@@ -6,6 +6,8 @@
 #include "server/disk/archive/sha256.hpp"
 #include "server/storage/state_store.hpp"
 
+#include <conclave/tenant.hpp>
+
 #include <memory>
 #include <vector>
 
@@ -20,7 +22,11 @@ public:
 
     /// @param needed  the snapshot must contain all orders up to this one
     snapshot_messages(
-        kv::call_id to, std::unique_ptr<store::checkpoint_view> of, zxid needed, state_store& state
+        kv::call_id to,
+        std::unique_ptr<store::checkpoint_view> of,
+        tenant_id tenant,
+        zxid needed,
+        state_store& state
     );
 
     /// Returns none while it measures.

@@ -111,6 +111,18 @@ std::optional<tls::settings> endpoint_tls_settings(const configuration::settings
     made.listener = "admin";
     made.authentication =
         configured.admin_needs_client_auth ? tls::client_auth::need : tls::client_auth::none;
+    const bool has_client_certificates =
+        configuration::shows_certificates(configured) ||
+        (etcd_tls_settings(configured) && configured.etcd.authentication != tls::client_auth::none);
+    if (!configured.admin_needs_client_auth && has_client_certificates) {
+        // The certificate of a tenant opens its diagnostics. No other client has to show one.
+        const tls::settings of_clients = keys_for_clients(configured);
+        made.authentication = tls::client_auth::offer;
+        made.trust_store = of_clients.trust_store;
+        made.checks_revocation = of_clients.checks_revocation;
+        made.revocation_stores = of_clients.revocation_stores;
+        made.revoked = of_clients.revoked;
+    }
     return made;
 }
 

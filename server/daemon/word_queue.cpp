@@ -19,8 +19,10 @@ std::optional<bytes> text_of(admin::word_listing& listing) {
 
 } // namespace
 
-bool word_queue::try_add(bytes_view word, const net::word_port::receiver& reply) {
-    if (word == "admn") {
+bool word_queue::try_add(
+    bytes_view tenant, bytes_view word, const net::word_port::receiver& reply
+) {
+    if (word == "admn" && tenant.empty()) {
         check_.run_before([this, reply] {
             const replica::instant now = loop_.begin_input();
             std::optional<bytes> text;
@@ -34,14 +36,14 @@ bool word_queue::try_add(bytes_view word, const net::word_port::receiver& reply)
     if (!words_.is_listing(word)) {
         return false;
     }
-    const auto same = std::ranges::find_if(jobs_, [word](const job& each) {
-        return each.word == word && each.listing == nullptr;
+    const auto same = std::ranges::find_if(jobs_, [tenant, word](const job& each) {
+        return each.tenant == tenant && each.word == word && each.listing == nullptr;
     });
     if (same != jobs_.end()) {
         same->replies.push_back(reply);
         return true;
     }
-    jobs_.push_back({bytes{word}, {reply}});
+    jobs_.push_back({bytes{tenant}, bytes{word}, {reply}});
     if (jobs_.size() == 1) {
         post([this] { gather(); });
     }
@@ -59,8 +61,9 @@ void word_queue::gather() {
         first.listing = admin::begin_listing(first.word);
     }
     bool is_whole = false;
-    if (!contain("answering a four-letter word", [&] {
-            is_whole = first.listing->step(view_, now);
+    std::optional<admin::server_view> view = view_.of_tenant(first.tenant);
+    if (!view || !contain("answering a four-letter word", [&] {
+            is_whole = first.listing->step(*view, now);
         })) {
         return reply();
     }

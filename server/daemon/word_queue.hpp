@@ -27,10 +27,12 @@ public:
         : words_(words), view_(view), loop_(loop), check_(check) {}
 
     /// @return false if the word need not wait, and `reply` will not be called
-    [[nodiscard]] bool try_add(bytes_view word, const net::word_port::receiver& reply);
+    [[nodiscard]] bool
+    try_add(bytes_view tenant, bytes_view word, const net::word_port::receiver& reply);
 
 private:
     struct job {
+        bytes tenant;
         bytes word;
         std::vector<net::word_port::receiver> replies;
         std::shared_ptr<admin::word_listing> listing{}; ///< null until it has begun

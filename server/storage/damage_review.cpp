@@ -16,7 +16,7 @@ namespace {
 /// in most other tables.
 void read_rows_outside_digest(const rows::table_reader& tables) {
     for (const rows::table each : rows::all_tables) {
-        if (each != rows::table::node && each != rows::table::kv_key) {
+        if (!rows::holds_values(each)) {
             tables.scan(each, {}, [](bytes_view /*key*/, bytes_view /*value*/) { return true; });
         }
     }

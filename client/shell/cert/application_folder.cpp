@@ -58,12 +58,17 @@ conclave
 
 } // namespace
 
-void write_application_folder(const authority::cluster_folder& cluster, const std::string& name) {
-    const std::filesystem::path source = cluster.client_credential(name);
+void write_application_folder(
+    const authority::cluster_folder& cluster, const authority::client_name& holder
+) {
+    const std::filesystem::path source = cluster.client_credential(holder.name, holder.tenant);
     const std::filesystem::path trusted = cluster.operator_file(authority::server_trust_name);
     const authority::credential own = authority::read_credential(source);
     const std::string servers = cluster.addresses(authority::zookeeper_tls_port);
     const std::string endpoints = cluster.addresses(authority::etcd_tls_port, "https://");
+    const std::string name = holder.tenant.empty()
+                                 ? holder.name
+                                 : fmt::format("{} in the tenant {}", holder.name, holder.tenant);
     const std::pair<std::string_view, std::string> contents[] = {
         {"ca.crt", authority::read_text(trusted)},
         {"client.key", own.key_pem},

@@ -4,8 +4,10 @@
 #include "client/shell/cert/key_grants.hpp"
 #include "client/shell/cert/request.hpp"
 #include "client/shell/cert/znode_grants.hpp"
+#include "client/shell/commands/tenants.hpp"
 
 #include <conclave/shell_word.hpp>
+#include <conclave/tenant.hpp>
 #include <conclave/text.hpp>
 
 #include <fmt/format.h>
@@ -30,9 +32,11 @@ std::string own_command(const shell& in) {
     return fmt::format("conclave --cluster {} cert", shell_word(in.chosen().cluster));
 }
 
-records records_named(const cluster_folder& in, const std::string& name) {
+records records_named(const cluster_folder& in, const authority::client_name& holder) {
     records all = in.certificates();
-    std::erase_if(all, [&](const certificate& each) { return each.name != name; });
+    std::erase_if(all, [&](const certificate& each) {
+        return each.name != holder.name || each.tenant != holder.tenant;
+    });
     return all;
 }
 
@@ -67,6 +71,9 @@ outcome<keys::gateway> reach_cluster(shell& in, const cluster_folder& cluster) {
 }
 
 outcome<> remove_rights(shell& in, keys::gateway& etcd, const records& of) {
+    if (!of.front().tenant.empty()) {
+        return {}; // the grants of that name belong to its namesake in `default`
+    }
     for (const certificate& each : of) {
         if (auto removed = grant_znodes(in.server(), each, {}); !removed) {
             return removed;
@@ -78,6 +85,10 @@ outcome<> remove_rights(shell& in, keys::gateway& etcd, const records& of) {
 /// Returns the granted znodes and the granted key prefixes, each as one text.
 outcome<std::pair<std::string, std::string>>
 describe_rights(shell& in, keys::gateway& etcd, const certificate& of) {
+    if (!of.tenant.empty()) {
+        const std::string all = "all of tenant " + text::without_controls(of.tenant);
+        return std::pair{all, all};
+    }
     const auto znodes = granted_znodes(in.server(), of);
     const auto prefixes = granted_keys(etcd, of.name);
     if (!znodes || !prefixes) {
@@ -104,7 +115,16 @@ outcome<std::string> name_to_issue(const cluster_folder& cluster, const request&
     if (name.empty()) {
         return misused(fmt::format("{} has no common name (CN), which rights need", asked.target));
     }
-    if (text::lower_case(name) == authority::operator_name || find_host(cluster, name)) {
+    if (asked.is_file && authority::read_holder(asked.target).tenant != asked.tenant) {
+        return misused(fmt::format(
+            "{} belongs to another tenant: the subject of a tenant's certificate has OU={}NAME, "
+            "and --tenant must name the same",
+            asked.target,
+            tenant_unit_prefix
+        ));
+    }
+    if (asked.tenant.empty() &&
+        (text::lower_case(name) == authority::operator_name || find_host(cluster, name))) {
         return misused(fmt::format(
             "the name {} belongs to the operator or to a server: choose another one", name
         ));
@@ -131,11 +151,12 @@ certificate provide_certificate(const cluster_folder& cluster, const request& as
         cluster.record(own);
         return own;
     }
-    const auto present = find_record(cluster, cluster.client_credential(asked.target));
+    const auto present =
+        find_record(cluster, cluster.client_credential(asked.target, asked.tenant));
     const bool is_usable = present && !present->is_revoked && !present->has_expired();
-    certificate own =
-        is_usable ? certificate{*present} : cluster.issue_client(asked.target, asked.days);
-    write_application_folder(cluster, asked.target);
+    certificate own = is_usable ? certificate{*present}
+                                : cluster.issue_client({asked.target, asked.tenant}, asked.days);
+    write_application_folder(cluster, {asked.target, asked.tenant});
     return own;
 }
 
@@ -180,8 +201,13 @@ outcome<> issue(shell& in, const cluster_folder& cluster, const request& asked) 
         known && known->is_revoked) {
         return failed_because(asked.target + " is revoked: get a new certificate from your CA");
     }
+    if (auto found =
+            asked.tenant.empty() ? outcome<>{} : commands::require_tenant(in, asked.tenant);
+        !found) {
+        return found;
+    }
     // An interrupted revocation or a restore may have left the rights of an earlier holder.
-    const records earlier = records_named(cluster, *name);
+    const records earlier = records_named(cluster, {*name, asked.tenant});
     if (!earlier.empty() && std::ranges::all_of(earlier, &recorded_certificate::is_revoked)) {
         if (auto removed = remove_rights(in, *etcd, earlier); !removed) {
             return removed;
@@ -199,16 +225,18 @@ outcome<> issue(shell& in, const cluster_folder& cluster, const request& asked) 
         in.output().remark("the rights are not complete: repeat this command");
         return granted;
     }
-    const auto folder = asked.is_file ? "" : cluster.client_credential(*name).parent_path();
+    const auto folder =
+        asked.is_file ? "" : cluster.client_credential(*name, asked.tenant).parent_path();
     return report_issue(in, *etcd, own, folder);
 }
 
 /// Needs no server, so that it also works after the certificates have expired.
 outcome<> renew(shell& in, const cluster_folder& cluster, const request& asked) {
-    const std::optional<authority::host> server = find_host(cluster, asked.target);
+    const std::optional<authority::host> server =
+        asked.tenant.empty() ? find_host(cluster, asked.target) : std::nullopt;
     const std::filesystem::path file =
         server ? cluster.root() / server->name / authority::server_credential_name
-               : cluster.client_credential(asked.target);
+               : cluster.client_credential(asked.target, asked.tenant);
     const auto previous =
         server || is_application_name(asked.target) ? find_record(cluster, file) : std::nullopt;
     if (!previous || (previous->is_revoked && !server)) {
@@ -221,8 +249,9 @@ outcome<> renew(shell& in, const cluster_folder& cluster, const request& asked) 
             )
         );
     }
-    const certificate made = server ? cluster.issue_server(server->name, asked.days)
-                                    : cluster.issue_client(asked.target, asked.days);
+    const certificate made = server
+                                 ? cluster.issue_server(server->name, asked.days)
+                                 : cluster.issue_client({asked.target, asked.tenant}, asked.days);
     const std::string folder = word_of(file.parent_path());
     std::string sentences =
         fmt::format("{} has a new certificate until {}", asked.target, made.expiry_date());
@@ -231,8 +260,8 @@ outcome<> renew(shell& in, const cluster_folder& cluster, const request& asked) 
     } else if (server) {
         sentences +=
             fmt::format("\nInstall it: conclaved install {} --ssh {}", folder, server->name);
-    } else if (asked.target != authority::operator_name) {
-        write_application_folder(cluster, asked.target);
+    } else if (asked.target != authority::operator_name || !asked.tenant.empty()) {
+        write_application_folder(cluster, {asked.target, asked.tenant});
         sentences += fmt::format("\nCopy {} to the application.", folder);
     }
     if (!previous->is_revoked && !previous->has_expired()) {
@@ -254,7 +283,7 @@ outcome<records> records_to_revoke(shell& in, const cluster_folder& cluster, con
     if (asked.is_file) {
         found.push_back({authority::read_holder(asked.target), {}, false});
     } else {
-        found = records_named(cluster, asked.target);
+        found = records_named(cluster, {asked.target, asked.tenant});
     }
     if (found.empty() || asked.target.empty()) {
         return failed_as(
@@ -272,8 +301,9 @@ outcome<records> records_to_revoke(shell& in, const cluster_folder& cluster, con
     };
     const auto is_member_among_found = [&](const authority::host& each) {
         const auto file = cluster.root() / each.name / authority::server_credential_name;
-        return each.is_member && (each.name == text::lower_case(asked.target) ||
-                                  (exists(file) && is_among_found(file)));
+        return each.is_member &&
+               ((asked.tenant.empty() && each.name == text::lower_case(asked.target)) ||
+                (exists(file) && is_among_found(file)));
     };
     if (is_among_found(cluster.client_credential(authority::operator_name)) ||
         std::ranges::any_of(cluster.hosts(), is_member_among_found)) {
@@ -311,14 +341,17 @@ outcome<> revoke(shell& in, const cluster_folder& cluster, const request& asked)
 }
 
 /// Without a server, it still shows the expiry dates, which may be the reason.
-outcome<> list(shell& in, const cluster_folder& cluster) {
+outcome<> list(shell& in, const cluster_folder& cluster, const std::string& tenant) {
     auto etcd = reach_cluster(in, cluster);
     answer::table all{{"name", "status", "expires", "id", "znodes", "keys"}, {}};
     for (const recorded_certificate& each : cluster.certificates()) {
+        if (!tenant.empty() && each.tenant != tenant) {
+            continue;
+        }
         outcome<std::pair<std::string, std::string>> rights = std::pair<std::string, std::string>{};
-        if (each.is_revoked || find_host(cluster, each.name)) {
+        if (each.is_revoked || (each.tenant.empty() && find_host(cluster, each.name))) {
             rights->first = rights->second = "none";
-        } else if (each.name == authority::operator_name) {
+        } else if (each.tenant.empty() && each.name == authority::operator_name) {
             rights->first = rights->second = "all";
         } else if (etcd) {
             rights = describe_rights(in, *etcd, each);
@@ -343,10 +376,32 @@ outcome<> list(shell& in, const cluster_folder& cluster) {
 
 } // namespace
 
+outcome<> revoke_all_of_tenant(shell& in, const std::string& tenant) {
+    if (in.chosen().cluster.empty()) {
+        return {};
+    }
+    try {
+        const cluster_folder cluster{in.chosen().cluster};
+        const auto held = cluster.lock();
+        if (auto connected = in.must_be_connected(); !connected) {
+            return connected;
+        }
+        for (const recorded_certificate& each : cluster.certificates()) {
+            each.tenant == tenant ? cluster.record_revocation(each) : void();
+        }
+        return exchange_revocations(in.server(), cluster);
+    } catch (const std::runtime_error& problem) {
+        return failed_because(problem.what());
+    }
+}
+
 outcome<> run(shell& in, const arguments& given) {
     const auto asked = parse_request(given);
     if (!asked) {
         return unexpected{asked.error()};
+    }
+    if (!in.chosen().tenant.empty()) {
+        return misused("cert needs the operator's connection: start the shell without --tenant");
     }
     if (in.chosen().cluster.empty()) {
         return misused(
@@ -367,7 +422,7 @@ outcome<> run(shell& in, const arguments& given) {
         case verb::list:
             break;
         }
-        return list(in, cluster);
+        return list(in, cluster, asked->tenant);
     } catch (const std::runtime_error& problem) {
         return failed_because(problem.what());
     }

@@ -3,6 +3,8 @@
 
 #include "client/shell/arguments.hpp"
 
+#include <string>
+
 namespace conclave::shell {
 
 class shell;
@@ -11,6 +13,9 @@ namespace cert {
 
 /// Every step can be repeated, so the same command finishes what a failure has left undone.
 [[nodiscard]] outcome<> run(shell& in, const arguments& given);
+
+/// Does nothing without the folder of `conclaved init`.
+[[nodiscard]] outcome<> revoke_all_of_tenant(shell& in, const std::string& tenant);
 
 } // namespace cert
 

@@ -4,6 +4,7 @@
 
 #include <conclave/nearest_word.hpp>
 #include <conclave/path.hpp>
+#include <conclave/tenant.hpp>
 #include <conclave/text.hpp>
 
 #include <fmt/format.h>
@@ -87,6 +88,16 @@ outcome<request> parse_request(const arguments& given) {
     if (!days) {
         return unexpected{days.error()};
     }
+    const std::string tenant = given.value("-tenant").value_or("");
+    if (const auto objection = tenant.empty() ? std::nullopt : objection_to_tenant_name(tenant)) {
+        return misused("--tenant: " + *objection);
+    }
+    if (!tenant.empty() && (!znodes->empty() || !prefixes->empty())) {
+        return misused(
+            "the certificate of a tenant reaches the whole tenant, so omit --znodes and --keys; "
+            "within a tenant, ACLs and etcd's users restrict an application"
+        );
+    }
     const std::string target = *what == verb::list ? "" : given.word(1);
     const bool is_file = target.find('/') != std::string::npos || target.ends_with(".crt") ||
                          target.ends_with(".pem");
@@ -96,7 +107,8 @@ outcome<request> parse_request(const arguments& given) {
         is_file,
         *znodes,
         *prefixes,
-        static_cast<int>(days->value_or(authority::usual_validity_days))};
+        static_cast<int>(days->value_or(authority::usual_validity_days)),
+        tenant};
 }
 
 bool is_application_name(std::string_view name) {

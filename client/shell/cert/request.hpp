@@ -17,6 +17,7 @@ struct request {
     std::vector<std::string> znodes;
     std::vector<std::string> key_prefixes;
     int days = 0;
+    std::string tenant{}; ///< empty: `default`
 };
 
 [[nodiscard]] outcome<request> parse_request(const arguments& given);

@@ -82,6 +82,9 @@ outcome<gateway> gateway::find(shell& in) {
     if (!user.empty() && !mentions(user, ":")) {
         return misused("--etcd-user: the password is missing: expected NAME:PASSWORD");
     }
+    if (auto checked = in.must_be_in_tenant(); !checked) {
+        return unexpected{checked.error()};
+    }
     auto ports = find_ports(in);
     if (!ports) {
         return unexpected{ports.error()};

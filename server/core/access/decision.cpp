@@ -1,5 +1,7 @@
 #include "server/core/access/decision.hpp"
 
+#include <conclave/tenant.hpp>
+
 #include <algorithm>
 #include <optional>
 
@@ -63,6 +65,31 @@ verdict authorize(const policy& rules, const caller& by, operation what) {
         return by.is == role::anybody ? verdict::not_authenticated : verdict::not_permitted;
     }
     return verdict::allowed;
+}
+
+policy within_tenant(policy of_server) {
+    of_server.authorization_required = false;
+    of_server.are_nodes_closed = false;
+    return of_server;
+}
+
+bool enter_tenant(caller& by, bytes_view proved, bytes_view subject, bytes_view asked) {
+    const bytes_view wanted = asked.empty() ? proved : asked == default_tenant ? "" : asked;
+    by.tenant = wanted;
+    if (by.is == role::operator_ || wanted != proved || proved.empty()) {
+        return by.is == role::operator_ || wanted == proved;
+    }
+    by.who.push_back({"x509", bytes{subject}});
+    by.is = role::user;
+    if (subject == root_of_tenant(proved)) {
+        by.who.push_back({"super", bytes{subject}});
+        by.is = role::operator_;
+    }
+    return true;
+}
+
+bytes root_of_tenant(bytes_view name) {
+    return "CN=root,OU=" + bytes{tenant_unit_prefix} + bytes{name};
 }
 
 bool may_see_nodes(const policy& rules, const caller& by) {

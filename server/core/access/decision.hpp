@@ -28,6 +28,8 @@ struct caller {
     identities who{}; ///< for the ACLs of znodes
     provenance from = provenance::direct;
     bool has_token = false; ///< false for ZooKeeper's super user, who is an operator too
+    /// The tenant whose data the request is about; empty: `default`. The role holds only there.
+    bytes tenant{};
 };
 
 /// The protections that the operator has set up. The default is an open store.
@@ -43,6 +45,19 @@ struct policy {
     /// No port gives keys to an anonymous client.
     bool are_keys_closed = false;
 };
+
+/// The protections for a caller that has been admitted to a tenant other than `default`.
+[[nodiscard]] policy within_tenant(policy of_server);
+
+/// Moves the caller of a request into its tenant.
+/// @param proved  the tenant that its certificate selects; empty: none
+/// @param asked   the tenant that the request names; empty: none
+/// @return false if it may not ask about that tenant
+[[nodiscard]] bool
+enter_tenant(caller& by, bytes_view proved, bytes_view subject, bytes_view asked);
+
+/// The subject of the certificate that is a super user within that tenant.
+[[nodiscard]] bytes root_of_tenant(bytes_view name);
 
 /// The right that an HTTP route needs.
 enum class operation {

@@ -88,6 +88,9 @@ public:
         return writes_.may_have_write_of(owner);
     }
 
+    /// See `write_pipeline::load_of`.
+    [[nodiscard]] std::size_t load_of(tenant_id tenant) const { return writes_.load_of(tenant); }
+
     disk_room disk;
     ensemble_room ensemble;
 

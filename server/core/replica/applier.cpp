@@ -38,9 +38,13 @@ unfinished_entries applier::unfinished() const {
     unfinished_entries all;
     for (const service* each : shared_.services) {
         const unfinished_entries own = each->unfinished();
-        const bool can_be_saved = all.can_be_saved && own.can_be_saved;
-        all = own.oldest ? own : all;
-        all.can_be_saved = can_be_saved;
+        if (own.oldest) {
+            all.oldest = std::min(*own.oldest, all.oldest.value_or(*own.oldest));
+        }
+        all.size += own.size;
+        all.is_stalled_by_disk |= own.is_stalled_by_disk;
+        all.is_full |= own.is_full;
+        all.can_be_saved &= own.can_be_saved;
     }
     return all;
 }

@@ -15,6 +15,7 @@ struct audit_event {
     bool succeeded = true;
     bytes target{};               ///< the object if it is not a node: a session, a server, a key
     bool is_outcome_known = true; ///< false: it may have taken effect or not
+    bytes tenant{};               ///< empty: `default`
 };
 
 } // namespace conclave::replica

@@ -1,5 +1,6 @@
 #include "server/core/replica/digest_exchange.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace conclave::replica {
@@ -8,25 +9,37 @@ void digest_exchange::on_applied(zxid at) {
     if (!divergence_detector::compares_at(at)) {
         return;
     }
-    rows::digest sum;
-    bool is_whole = true;
-    for (const service* each : services_) {
-        if (each->unfinished().oldest) {
-            is_whole = false;
-        } else {
-            sum += each->digest();
-        }
+    partial_digest& added = late_digests_.emplace_back(at, partial_digest{}).second;
+    for (service* each : services_) {
+        each->add_digest(added);
     }
-    is_whole ? detector_.note(at, sum) : late_digests_.push_back({at, sum});
+    note_whole_digests();
 }
 
 void digest_exchange::on_entry_finished(const service& by) {
     const std::optional<zxid> unfinished = by.unfinished().oldest;
-    while (!late_digests_.empty() && (!unfinished || late_digests_.front().at < *unfinished)) {
-        digest_point next = late_digests_.front();
-        late_digests_.pop_front();
-        next.value += by.digest();
-        detector_.note(next.at, next.value);
+    for (auto& [at, each] : late_digests_) {
+        if (unfinished && at >= *unfinished) {
+            break;
+        }
+        if (std::erase(each.missing, &by) != 0) {
+            each.sum += by.digest();
+        }
+    }
+    note_whole_digests();
+}
+
+void digest_exchange::on_entries_dropped(const service& by) {
+    std::erase_if(late_digests_, [&](const auto& each) {
+        return std::ranges::contains(each.second.missing, &by);
+    });
+    note_whole_digests();
+}
+
+void digest_exchange::note_whole_digests() {
+    for (; !late_digests_.empty() && late_digests_.front().second.missing.empty();
+         late_digests_.pop_front()) {
+        detector_.note(late_digests_.front().first, late_digests_.front().second.sum);
     }
 }
 

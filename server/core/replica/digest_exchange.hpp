@@ -28,6 +28,9 @@ public:
     /// Notes the digests that the entry has held up.
     void on_entry_finished(const service& by);
 
+    /// Servers are not compared at the places that these entries have held up.
+    void on_entries_dropped(const service& by);
+
     void on_new_epoch() { detector_.restart(); }
 
     void on_digests(server_id from, const digests_message& what);
@@ -39,6 +42,7 @@ public:
     [[nodiscard]] const std::deque<digest_point>& points() const { return detector_.points(); }
 
 private:
+    void note_whole_digests();
     void compare();
     void act_on(const divergence_detector::findings& found);
 
@@ -46,7 +50,7 @@ private:
     const std::unique_ptr<zab::core>& core_;
     const std::vector<service*>& services_;
     divergence_detector detector_;
-    std::deque<digest_point> late_digests_; ///< without the share of an unfinished entry's service
+    std::deque<std::pair<zxid, partial_digest>> late_digests_; ///< the first one is not whole
 };
 
 } // namespace conclave::replica

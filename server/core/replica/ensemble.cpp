@@ -2,6 +2,7 @@
 #include "server/core/replica/replica.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace conclave::replica {
@@ -109,6 +110,14 @@ void replica::on_message(server_id from, peer_message message) {
         shared_.core->receive(from, std::move(*core));
     } else if (auto* forwarded = std::get_if<forward_message>(&message)) {
         writes_.on_forward(from, std::move(*forwarded));
+    } else if (auto* of_tenants = std::get_if<tenant_forward_message>(&message)) {
+        for (auto [request, tenant] :
+             std::views::zip(of_tenants->writes.requests, of_tenants->tenants)) {
+            request.tenant = tenant;
+        }
+        if (of_tenants->tenants.size() == of_tenants->writes.requests.size()) {
+            writes_.on_forward(from, std::move(of_tenants->writes));
+        }
     } else if (const auto* echo = std::get_if<echo_message>(&message)) {
         writes_.on_echo(from, *echo);
     } else if (const auto* digests = std::get_if<digests_message>(&message)) {

@@ -39,9 +39,19 @@ struct ensemble_place {
     [[nodiscard]] bool is_serving() const { return is_leading || is_following; }
 };
 
-/// Port: implemented by `service_port`, and by a fake in tests. Returned references stay valid and
-/// current as long as the host lives. While the log is replayed, only the facts,
-/// `request_checkpoint`, `require_version` and `audit` may be used. Core thread only.
+/// The tenant that a service works for.
+struct tenancy {
+    tenant_id id{};
+    bytes name{};      ///< empty: `default`
+    bytes log_field{}; ///< " tenant=NAME" for lines of the log; empty for `default`
+
+    [[nodiscard]] bool is_default() const { return id == tenant_id{}; }
+};
+
+/// Port: implemented by `service_port`, by the host of each further tenant, and by a fake in tests.
+/// Returned references stay valid and current as long as the host lives. While the log is replayed,
+/// only the facts, `request_checkpoint`, `require_version` and `audit` may be used. Core thread
+/// only.
 class host {
 public:
     virtual ~host() = default;
@@ -58,6 +68,16 @@ public:
     [[nodiscard]] virtual const applied_history& history() const = 0;
     [[nodiscard]] virtual const expiry_delay& expiry() const = 0;
     [[nodiscard]] virtual ensemble_place place() const = 0;
+
+    [[nodiscard]] virtual const tenancy& tenant() const {
+        static const tenancy of_default;
+        return of_default;
+    }
+
+    /// Signs the passwords of sessions and the tokens of users. Nothing before the first epoch.
+    [[nodiscard]] virtual std::optional<secret> password_key() const {
+        return history().password_key();
+    }
 
     // ---- the share of each client ----
 
@@ -98,6 +118,9 @@ public:
 
     /// An entry that `service::unfinished` has named is finished.
     virtual void on_entry_finished(const service& by) = 0;
+
+    /// The unfinished entries of that service will never be finished.
+    virtual void on_entries_dropped(const service& /*by*/) {}
 
     // ---- room in memory and on the disk ----
 
@@ -154,8 +177,11 @@ public:
     [[nodiscard]] bool takes_write(const service& of, const account& by, std::size_t size) {
         const time_point now = time_of_input().monotonic;
         const bool is_light = by.write_size == 0 && size <= turn_schedule::small_write_size_max;
-        const work small = room().may_have_write_of(of) ? work::small_write : work::first_write;
+        const std::size_t load = room().load_of(tenant().id);
+        const bool is_first = tenant().is_default() ? !room().may_have_write_of(of) : load == 0;
+        const work small = is_first ? work::first_write : work::small_write;
         const bool must_wait = turns().has_enough_in_flight(by, now) ||
+                               turns().has_tenant_enough(load, is_light) ||
                                turn_schedule::is_paused(by, now) ||
                                !room().accepts(is_light ? small : work::bulk_write);
         if (must_wait) {

@@ -8,6 +8,7 @@
 
 #include <conclave/identity.hpp>
 #include <conclave/jute.hpp>
+#include <conclave/tenant.hpp>
 
 #include <optional>
 #include <type_traits>
@@ -25,6 +26,7 @@ struct forwarded_request {
     std::int32_t type{};
     identities who;
     bytes body;
+    tenant_id tenant{}; ///< only a `tenant_forward_message` carries it
 
     static void fields(auto& archive, auto& record) {
         archive(
@@ -61,6 +63,18 @@ struct forward_message {
     }
 
     friend bool operator==(const forward_message&, const forward_message&) = default;
+};
+
+/// A `forward_message` with writes of tenants other than `default`.
+struct tenant_forward_message {
+    static constexpr std::uint8_t type_number = 84;
+
+    forward_message writes;
+    std::vector<tenant_id> tenants; ///< one for each request
+
+    static void fields(auto& archive, auto& record) { archive(record.writes, record.tenants); }
+
+    friend bool operator==(const tenant_forward_message&, const tenant_forward_message&) = default;
 };
 
 /// To the leader: what the sender's state was at these points, ascending.
@@ -245,12 +259,13 @@ struct condition_message {
 
 /// Of the protocol between servers, which a handshake agrees on for each link. Release 0.5.0 speaks
 /// version 9. Version 10 has added the jump after a restore, the extensions of a multi, the
-/// `logged_members_message` and the `condition_message`.
+/// `logged_members_message` and the `condition_message`. Version 11 has added tenants.
 inline constexpr std::uint16_t peer_version_min = 9;
-inline constexpr std::uint16_t peer_version_max = 10;
+inline constexpr std::uint16_t peer_version_max = 11;
 inline constexpr std::uint16_t peer_version_of_restores = 10;
 inline constexpr std::uint16_t peer_version_of_logged_members = 10;
 inline constexpr std::uint16_t peer_version_of_conditions = 10;
+inline constexpr std::uint16_t peer_version_of_tenants = 11;
 
 using peer_message = std::variant<
     zab::message,
@@ -267,7 +282,8 @@ using peer_message = std::variant<
     echo_message,
     relayed_rate_message,
     logged_members_message,
-    condition_message>;
+    condition_message,
+    tenant_forward_message>;
 
 /// A frame begins with the type of its message. Those below this one belong to the replication
 /// core.

@@ -37,7 +37,7 @@ time_point prefix_budgets::loan::end() const {
 // ---- requests ----
 
 void prefix_budgets::claim::add(bytes_view name, bool is_write, std::size_t size) {
-    on_.for_each_covering(name, [&](budget_map::value_type& found) {
+    on_.for_each_with_rates(name, [&](budget_map::value_type& found) {
         budget& of = found.second;
         if (of.demand_index >= demands_.size() || demands_[of.demand_index].on != &found) {
             of.demand_index = demands_.size();
@@ -175,7 +175,7 @@ void prefix_budgets::pay_answer(
     bytes_view name, std::size_t size, time_point now, std::size_t& unpaid_size
 ) {
     std::size_t rest = 0;
-    for_each_covering(name, [&](budget_map::value_type& found) {
+    for_each_with_rates(name, [&](budget_map::value_type& found) {
         if (budget& of = found.second; of.limits.byte_rate > 0) {
             const bool is_empty = of.sizes.due() > now + rate_bucket::burst;
             const std::size_t paid = is_empty ? 0 : std::min(size, burst_size_of(of));
@@ -195,7 +195,7 @@ bool prefix_budgets::set(bytes_view prefix, const budget_limits& limits) {
     if (existed ? found->second.limits == limits : !limits.has_any()) {
         return false;
     }
-    const bool limited_watches = limits_watches();
+    const bool limited_watches = counts_watches();
     budget changed{limits};
     if (existed) {
         watch_limit_count_ -= found->second.limits.watch_count >= 0 ? 1 : 0;
@@ -208,7 +208,7 @@ bool prefix_budgets::set(bytes_view prefix, const budget_limits& limits) {
         budgets_.emplace(prefix, changed);
     }
     const bool counts_again =
-        limited_watches != limits_watches() || (limited_watches && existed != limits.has_any());
+        limited_watches != counts_watches() || (limited_watches && existed != limits.has_any());
     if (counts_again) {
         std::ranges::for_each(budgets_, [](auto& each) { each.second.watch_count = 0; });
     }
@@ -248,15 +248,47 @@ void prefix_budgets::for_each_covering(
     }
 }
 
+// ---- tenants ----
+
+bool prefix_budgets::has_tenant_rates() const {
+    if (tenant_ == nullptr) {
+        return false;
+    }
+    const budget_limits& set = tenant_->rates.second.limits;
+    return set.read_rate > 0 || set.write_rate > 0 || set.byte_rate > 0;
+}
+
+/// Requests without a name, such as pings, stay free.
+void prefix_budgets::for_each_with_rates(
+    bytes_view name, function_ref<void(budget_map::value_type&)> visit
+) {
+    for_each_covering(name, visit);
+    if (!name.empty() && has_tenant_rates()) {
+        visit(tenant_->rates);
+    }
+}
+
+/// A server that catches up applies many old writes at once, so the debt is bounded.
+void prefix_budgets::tenant_budget::pay_for_other_server(time_point now) {
+    if (budget& own = rates.second; own.writes.due() < now + rate_bucket::burst) {
+        own.writes.take(1, own.limits.write_rate, now);
+    }
+}
+
 // ---- watches ----
 
 bool prefix_budgets::admits_watch(bytes_view name, time_point now) {
     constexpr std::chrono::minutes silence{1};
     budget_map::value_type* found = nullptr;
-    for_each_covering(name, [&](budget_map::value_type& each) {
+    const auto check = [&](budget_map::value_type& each) {
         const std::int64_t limit = each.second.limits.watch_count;
         found = limit >= 0 && each.second.watch_count >= limit ? &each : found;
-    });
+    };
+    for_each_covering(name, check);
+    if (tenant_ != nullptr) {
+        tenant_->rates.second.watch_count = tenant_->count_watches();
+        check(tenant_->rates);
+    }
     if (found == nullptr) {
         return true;
     }
@@ -265,7 +297,9 @@ bool prefix_budgets::admits_watch(bytes_view name, time_point now) {
         of.warned_at = now;
         log(log_level::warning,
             "watch limit exceeded {}={} watches={} limit={} refused={}",
-            names_ == names::keys ? "key_prefix" : "prefix",
+            tenant_ != nullptr && found == &tenant_->rates ? "tenant"
+            : names_ == names::keys                        ? "key_prefix"
+                                                           : "prefix",
             found->first,
             of.watch_count,
             of.limits.watch_count,

@@ -6,6 +6,7 @@
 #include <conclave/function_ref.hpp>
 #include <conclave/types.hpp>
 
+#include <functional>
 #include <limits>
 #include <map>
 #include <optional>
@@ -74,6 +75,16 @@ public:
     };
 
     using budget_map = std::map<bytes, budget, std::less<>>;
+
+    /// The limits of a whole tenant, which its two services share. Every name falls under them.
+    struct tenant_budget {
+        budget_map::value_type rates; ///< named like a prefix; its `watch_count` is not kept
+        std::function<std::int64_t()> count_watches;
+
+        /// Pays for a write that another server has accepted, so that the rate holds for the
+        /// whole cluster.
+        void pay_for_other_server(time_point now);
+    };
 
     /// The demands of one request, which may have operations below several prefixes. It is paid
     /// in instalments of one operation before the request passes, so no request can overdraw a
@@ -146,10 +157,13 @@ public:
     /// @return true if all watches must be counted again, because all counts are 0 now
     [[nodiscard]] bool set(bytes_view prefix, const budget_limits& limits);
 
+    /// `whole` must outlive this. Its limits may change at any time.
+    void set_tenant(tenant_budget& whole) { tenant_ = &whole; }
+
     /// Rises with each instalment of any claim.
     [[nodiscard]] std::size_t instalment_count() const { return instalment_count_; }
 
-    [[nodiscard]] bool empty() const { return budgets_.empty(); }
+    [[nodiscard]] bool empty() const { return budgets_.empty() && !has_tenant_rates(); }
 
     [[nodiscard]] const budget_map& all() const { return budgets_; }
 
@@ -159,7 +173,10 @@ public:
 
     // ---- watches ----
 
-    [[nodiscard]] bool limits_watches() const { return watch_limit_count_ != 0; }
+    /// True if `count_watch` must be called for each watch.
+    [[nodiscard]] bool counts_watches() const { return watch_limit_count_ != 0; }
+
+    [[nodiscard]] bool limits_watches() const { return counts_watches() || tenant_ != nullptr; }
 
     /// False if one more watch must be refused. Warns once a minute of a limit that is reached.
     [[nodiscard]] bool admits_watch(bytes_view name, time_point now);
@@ -173,7 +190,13 @@ private:
     /// Visits the budgets of the name, from the longest prefix on.
     void for_each_covering(bytes_view name, function_ref<void(budget_map::value_type&)> visit);
 
+    /// The same, followed by the tenant's budget if it has rates.
+    void for_each_with_rates(bytes_view name, function_ref<void(budget_map::value_type&)> visit);
+
+    [[nodiscard]] bool has_tenant_rates() const;
+
     names names_;
+    tenant_budget* tenant_ = nullptr;
     budget_map budgets_;
     std::size_t watch_limit_count_ = 0;
     std::size_t instalment_count_ = 0;

@@ -203,6 +203,9 @@ void replica::on_rows_fetched(instant now) {
     shared_.turns.on_rows_fetched([this](rows::fetch_ticket each) {
         return shared_.state.has_fetched(each);
     });
+    for (service* each : shared_.services) {
+        each->on_rows_fetched();
+    }
 }
 
 // ---- the disk ----

@@ -29,12 +29,18 @@ struct unfinished_write {
 
 /// The entries whose work a service has begun or queued, and not finished.
 struct unfinished_entries {
-    /// The first that counts as applied. One service at most has such entries.
+    /// The first that counts as applied.
     std::optional<zxid> oldest{};
     std::size_t size = 0;            ///< bytes of memory
     bool is_stalled_by_disk = false; ///< for seconds, by a disk that reads next to nothing
     bool is_full = false;            ///< it takes no further requests from any client
     bool can_be_saved = true; ///< a restart would finish them from a checkpoint of this state
+};
+
+/// The digest of the whole state at one place of the history, while it is collected.
+struct partial_digest {
+    rows::digest sum{};
+    std::vector<const service*> missing{}; ///< these have unfinished entries up to that place
 };
 
 /// The reason why all writes in flight are sent to the leader again.
@@ -115,6 +121,14 @@ public:
     /// Equal on all servers that applied the same entries, if none is unfinished.
     [[nodiscard]] virtual rows::digest digest() const = 0;
 
+    virtual void add_digest(partial_digest& to) {
+        if (unfinished().oldest) {
+            to.missing.push_back(this);
+        } else {
+            to.sum += digest();
+        }
+    }
+
     /// False if the state has no trace of a client.
     [[nodiscard]] virtual bool has_client_data() const = 0;
 
@@ -133,6 +147,13 @@ public:
     [[nodiscard]] virtual bool has_work() const { return false; }
 
     virtual void work() {}
+
+    /// True if something waits for the replica: for a later entry of any service, or for room.
+    /// Otherwise the service has nothing to do before its next input or deadline.
+    [[nodiscard]] virtual bool is_waiting() const { return false; }
+
+    /// The disk has read some of the rows that a prefetch has found missing.
+    virtual void on_rows_fetched() {}
 
     // ---- the ensemble ----
 

@@ -73,6 +73,8 @@ public:
 
     void on_entry_finished(const service& by) override { to_.digests.on_entry_finished(by); }
 
+    void on_entries_dropped(const service& by) override { to_.digests.on_entries_dropped(by); }
+
     [[nodiscard]] const admission& room() const override { return to_.writes.room(); }
 
     [[nodiscard]] bool is_checkpoint_running() const override {

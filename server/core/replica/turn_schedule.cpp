@@ -99,7 +99,7 @@ void turn_schedule::end_read(account& of, std::size_t size) {
 
 bool turn_schedule::may_grow(account& of, bool needs_overdraft) {
     constexpr std::size_t small_size = std::size_t{256} << 10U;
-    const std::size_t size_max = limits_.read_size_max;
+    const std::size_t size_max = read_size_max();
     const std::size_t share = std::max(
         size_max / 4 / std::max<std::size_t>(reader_count_, 1), std::min(small_size, size_max)
     );
@@ -154,7 +154,7 @@ void turn_schedule::end_batch(double pressure) {
     // If all that want to work are in debt, the rounds pass faster and faster.
     const bool is_idle_round = batch_steps_ == 0 && clock_ == round_start_;
     idle_count_ = is_idle_round ? std::min(idle_count_ + 1, idle_count_max) : 0;
-    if (batch_steps_ >= limits_.batch_steps) {
+    if (batch_steps_ >= batch_size()) {
         ++clock_; // keeps light connections going, however long the round lasts
     } else {
         // Those single steps are part of the round: only connections in debt could use more.

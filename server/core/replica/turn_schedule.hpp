@@ -25,7 +25,26 @@ class turn_schedule {
 public:
     explicit turn_schedule(const turn_limits& limits) : limits_(limits) {}
 
+    /// For the connections of a tenant other than `default`. All tenants share the steps for the
+    /// log that `whole` has, which must outlive this.
+    turn_schedule(const turn_limits& limits, turn_schedule& whole)
+        : limits_(limits), whole_(&whole) {}
+
     [[nodiscard]] const turn_limits& limits() const { return limits_; }
+
+    // ---- tenants ----
+
+    /// While other tenants are in use, all connections of this one together get the turn of one
+    /// connection in each batch, and share the limits for writes in flight and for reads.
+    void set_crowded(bool is_crowded) { is_crowded_ = is_crowded; }
+
+    /// The next write of the tenant must wait. `load`: see `write_pipeline::load_of`.
+    [[nodiscard]] bool has_tenant_enough(std::size_t load, bool is_light) const {
+        return is_crowded_ && load >= limits_.shared_write_size_max / (is_light ? 1 : 2);
+    }
+
+    /// True if a connection has worked in this batch.
+    [[nodiscard]] bool has_worked() const { return batch_steps_ != 0; }
 
     // ---- connections ----
 
@@ -35,7 +54,9 @@ public:
             return left_in_round(of);
         }
         const std::size_t light =
-            light_batch_steps_ < 2 * limits_.batch_steps ? limits_.light_steps : 0;
+            light_batch_steps_ < (is_crowded_ ? batch_size() / 4 : overflow_size())
+                ? limits_.light_steps
+                : 0;
         const std::size_t used = of.batch == batch_ || of.batch_steps >= light ? of.batch_steps : 0;
         return std::min(left_in_round(of), light - std::min(light, used));
     }
@@ -93,9 +114,7 @@ public:
     [[nodiscard]] bool may_grow(account& of, bool needs_overdraft = false);
 
     /// So many connections have taken their shares that none has one any more.
-    [[nodiscard]] bool is_memory_exhausted() const {
-        return read_size_ > 4 * limits_.read_size_max;
-    }
+    [[nodiscard]] bool is_memory_exhausted() const { return read_size_ > 4 * read_size_max(); }
 
     /// True if other connections wait for the end of its reads.
     [[nodiscard]] bool is_in_the_way(const account& of) const {
@@ -148,9 +167,9 @@ public:
     // ---- the log ----
 
     /// Both return what is left in this batch, for the caller to count down.
-    [[nodiscard]] std::size_t& preparing_steps() { return preparing_steps_; }
+    [[nodiscard]] std::size_t& preparing_steps() { return log_steps().preparing_steps_; }
 
-    [[nodiscard]] std::size_t& applying_steps() { return applying_steps_; }
+    [[nodiscard]] std::size_t& applying_steps() { return log_steps().applying_steps_; }
 
     [[nodiscard]] bool may_prepare() const { return preparing_steps_ != 0; }
 
@@ -171,6 +190,19 @@ private:
     static constexpr std::chrono::milliseconds pause_min{5};
 
     void move(account& which, account::wait to);
+
+    [[nodiscard]] turn_schedule& log_steps() { return whole_ != nullptr ? *whole_ : *this; }
+
+    /// The steps from which on no whole turn begins, and those from which on none continues.
+    [[nodiscard]] std::size_t batch_size() const {
+        return is_crowded_ ? limits_.connection_steps : limits_.batch_steps;
+    }
+
+    [[nodiscard]] std::size_t overflow_size() const { return (is_crowded_ ? 1 : 2) * batch_size(); }
+
+    [[nodiscard]] std::size_t read_size_max() const {
+        return limits_.read_size_max / (is_crowded_ ? 4 : 1);
+    }
 
     [[nodiscard]] bool is_holding_back(time_point now) const {
         return held_back_at_ && now - *held_back_at_ < std::chrono::seconds{1};
@@ -193,13 +225,14 @@ private:
     /// connections may begin a turn with one step, so begun turns end too if the batch overflows.
     [[nodiscard]] bool has_whole_turn(const account& of) const {
         if (of.batch == batch_) {
-            return of.has_whole_turn && batch_steps_ < 2 * limits_.batch_steps;
+            return of.has_whole_turn && batch_steps_ < overflow_size();
         }
-        return batch_steps_ < limits_.batch_steps &&
-               2 * left_in_round(of) > limits_.connection_steps;
+        return batch_steps_ < batch_size() && 2 * left_in_round(of) > limits_.connection_steps;
     }
 
     turn_limits limits_;
+    turn_schedule* whole_ = nullptr;
+    bool is_crowded_ = false;
     std::uint64_t clock_ = 0;       ///< a connection may work up to `connection_steps` beyond it
     std::uint64_t round_start_ = 0; ///< the clock when this round began
     std::uint64_t latest_ = 0;      ///< the highest `busy_until`

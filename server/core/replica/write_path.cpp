@@ -20,6 +20,18 @@ std::chrono::seconds delay_of_write(std::uint64_t size) {
         static_cast<std::int64_t>(std::min(size / size_per_second, seconds_max))};
 }
 
+bytes encode_forward(forward_message writes) {
+    const auto is_of_default = [](const forwarded_request& each) {
+        return each.tenant == tenant_id{};
+    };
+    if (std::ranges::all_of(writes.requests, is_of_default)) {
+        return encode_message(writes);
+    }
+    std::vector<tenant_id> tenants(writes.requests.size());
+    std::ranges::transform(writes.requests, tenants.begin(), &forwarded_request::tenant);
+    return encode_message(tenant_forward_message{std::move(writes), std::move(tenants)});
+}
+
 } // namespace
 
 /// Proposes the write at once if it overtakes nothing, or keeps it for the leader.
@@ -151,7 +163,7 @@ void write_path::forward_unsent() {
     std::size_t sent_size =
         may_send() && writes_.size() >= flow.forward_window ? writes_.sent_size() : 0;
     while (may_send() && sent_size < flow.forward_window) {
-        bytes frame = encode_message(writes_.take_message(
+        bytes frame = encode_forward(writes_.take_message(
             shared_.core->current_epoch(), settings_.boot, flow.forward_size_max
         ));
         sent_size += frame.size();

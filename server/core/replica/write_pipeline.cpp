@@ -11,12 +11,31 @@ own_write& write_pipeline::add(own_write&& next) {
     next.request.sequence = draw_sequence();
     newest_of_[next.owner] = next.request.sequence;
     ++unsent_count_;
+    change_load(next, 0, load_per_write);
     return writes_.emplace_back(std::move(next));
 }
 
 void write_pipeline::resize(own_write& which, std::size_t size) {
+    change_load(which, which.size, size);
     size_ += size - which.size;
     which.size = size;
+}
+
+void write_pipeline::change_load(const own_write& of, std::size_t before, std::size_t now) {
+    if (const tenant_id tenant = of.request.tenant; tenant != tenant_id{}) {
+        tenants_load_ += now - before;
+        if ((loads_[tenant] += now - before) == 0) {
+            loads_.erase(tenant);
+        }
+    }
+}
+
+std::size_t write_pipeline::load_of(tenant_id tenant) const {
+    if (tenant == tenant_id{}) {
+        return size_ + count() * load_per_write - tenants_load_;
+    }
+    const auto found = loads_.find(tenant);
+    return found == loads_.end() ? 0 : found->second;
 }
 
 forward_message write_pipeline::take_message(epoch in, std::uint64_t boot, std::size_t size_max) {
@@ -67,6 +86,7 @@ void write_pipeline::abandon(std::uint64_t sequence) {
     found->client = 0;
     if (!found->may_be_logged && !std::exchange(found->is_abandoned, true)) {
         resize(*found, 0);
+        change_load(*found, load_per_write, 0);
         bytes{}.swap(found->request.body);
         if (2 * ++abandoned_count_ > writes_.size()) {
             erase_abandoned();
@@ -88,6 +108,7 @@ void write_pipeline::forget_if(function_ref<bool(const own_write&)> is_unawaited
         const bool goes = is_unawaited(each);
         unsent_count_ -= goes && each.request.sequence >= first_unsent ? 1 : 0;
         size_ -= goes ? each.size : 0;
+        change_load(each, goes ? load_per_write + each.size : 0, 0);
         return goes;
     });
 }
@@ -110,6 +131,7 @@ own_write write_pipeline::take_committed(std::uint64_t sequence) {
     writes_.pop_front();
     logged_count_ -= logged_count_ != 0 ? 1 : 0;
     size_ -= committed.size;
+    change_load(committed, load_per_write + committed.size, 0);
     return committed;
 }
 

@@ -117,9 +117,18 @@ public:
     /// Bytes.
     [[nodiscard]] std::size_t size() const { return size_; }
 
+    /// The bytes of one tenant's writes, with a fixed amount for each.
+    [[nodiscard]] std::size_t load_of(tenant_id tenant) const;
+
 private:
+    static constexpr std::size_t load_per_write = 512;
+
+    void change_load(const own_write& of, std::size_t before, std::size_t now);
+
     std::deque<own_write> writes_;
     std::map<const service*, std::uint64_t> newest_of_; ///< sequence numbers
+    std::map<tenant_id, std::size_t> loads_;            ///< without `default`, and without zeros
+    std::size_t tenants_load_ = 0;                      ///< their sum
     std::size_t size_ = 0;
     std::size_t unsent_count_ = 0;
     std::size_t abandoned_count_ = 0; ///< among the unsent ones

@@ -50,7 +50,7 @@ std::vector<ranked_row> sorted_rows(const row_table& of) {
 }
 
 std::size_t scattered_weight(table in) {
-    return in == table::kv_event ? 0 : 1;
+    return holds_history(in) ? 0 : 1;
 }
 
 } // namespace

@@ -32,9 +32,14 @@ enum class table : std::uint8_t {
     kv_attached, ///< lease id + key -> nothing
     kv_meta,     ///< name -> value: revision, counters, digest, members
     kv_access,   ///< kind + name -> user or role
+    // Of all tenants but `default`; see tenant_keys.hpp. They are empty until the first is created.
+    tenant,       ///< the list of tenants, and their rows of all other tables
+    tenant_node,  ///< their rows of `node`
+    tenant_key,   ///< their rows of `kv_key`
+    tenant_event, ///< their rows of `kv_event`
 };
 
-enum class table_owner : std::uint8_t { shared, zookeeper, etcd };
+enum class table_owner : std::uint8_t { shared, zookeeper, etcd, tenants };
 
 struct table_facts {
     table which{};
@@ -43,21 +48,26 @@ struct table_facts {
     /// that was ever written to, so that earlier versions of this program can read it until then.
     std::int32_t format{};
     table_owner owner{};
+    table of_tenants = table::tenant; ///< holds these rows for all tenants but `default`
 };
 
 /// One row for each table, in the order of their numbers. All other lists follow from this one.
 inline constexpr std::array table_list{
     table_facts{table::meta, "meta", 1, table_owner::shared},
-    table_facts{table::node, "node", 1, table_owner::zookeeper},
+    table_facts{table::node, "node", 1, table_owner::zookeeper, table::tenant_node},
     table_facts{table::session, "session", 1, table_owner::zookeeper},
     table_facts{table::ephemeral, "ephemeral", 1, table_owner::zookeeper},
     table_facts{table::expiring, "expiring", 1, table_owner::zookeeper},
-    table_facts{table::kv_key, "kv_key", 2, table_owner::etcd},
-    table_facts{table::kv_event, "kv_event", 2, table_owner::etcd},
+    table_facts{table::kv_key, "kv_key", 2, table_owner::etcd, table::tenant_key},
+    table_facts{table::kv_event, "kv_event", 2, table_owner::etcd, table::tenant_event},
     table_facts{table::kv_lease, "kv_lease", 2, table_owner::etcd},
     table_facts{table::kv_attached, "kv_attached", 2, table_owner::etcd},
     table_facts{table::kv_meta, "kv_meta", 2, table_owner::etcd},
     table_facts{table::kv_access, "kv_access", 3, table_owner::etcd},
+    table_facts{table::tenant, "tenant", 5, table_owner::tenants},
+    table_facts{table::tenant_node, "tenant_node", 5, table_owner::tenants},
+    table_facts{table::tenant_key, "tenant_key", 5, table_owner::tenants},
+    table_facts{table::tenant_event, "tenant_event", 5, table_owner::tenants},
 };
 
 inline constexpr std::size_t table_count = table_list.size();
@@ -74,6 +84,17 @@ static_assert(std::ranges::equal(table_list, all_tables, {}, &table_facts::which
 
 [[nodiscard]] constexpr const table_facts& facts_of(table which) {
     return table_list.at(static_cast<std::size_t>(which));
+}
+
+/// True for the tables whose rows are znodes or keys, which clients update in any order.
+[[nodiscard]] constexpr bool holds_values(table which) {
+    return which == table::node || which == table::kv_key || which == table::tenant_node ||
+           which == table::tenant_key;
+}
+
+/// True for the tables with the history of keys, which grows at its end.
+[[nodiscard]] constexpr bool holds_history(table which) {
+    return which == table::kv_event || which == table::tenant_event;
 }
 
 /// The newest format of a checkpoint.

@@ -40,6 +40,9 @@ write_buffer::write_buffer(table_reader& base, std::uint64_t hash_seed)
 
 std::optional<write_buffer::found_row>
 write_buffer::find(table in, bytes_view key, value_part wanted) const {
+    if (is_of_tenant()) {
+        return whole_->find(stored_table(in), stored_key(tenant_, in, key), wanted);
+    }
     std::optional<change_set::row> changed = active_->find(in, key);
     if (!changed && frozen_ != nullptr) {
         changed = frozen_->find(in, key);
@@ -56,9 +59,17 @@ std::optional<bytes_view> write_buffer::get(table in, bytes_view key, value_part
     return found ? std::optional{found->value} : std::nullopt;
 }
 
+char* write_buffer::assign(
+    table in, bytes_view key, std::size_t value_size, change_set::below state
+) {
+    CONCLAVE_ASSERT(!key.empty() && key.size() <= key_size_max());
+    return is_of_tenant()
+               ? whole_->assign(stored_table(in), stored_key(tenant_, in, key), value_size, state)
+               : active_->assign(in, key, value_size, state);
+}
+
 void write_buffer::put(table in, bytes_view key, bytes_view value) {
-    CONCLAVE_ASSERT(!key.empty() && key.size() <= table_key_size_max);
-    char* const space = active_->assign(in, key, value.size(), change_set::below::unknown);
+    char* const space = assign(in, key, value.size(), change_set::below::unknown);
     value.copy(space, value.size());
 }
 
@@ -71,14 +82,13 @@ void write_buffer::update(table in, bytes_view key, bytes_view value) {
 }
 
 char* write_buffer::insert_space(table in, bytes_view key, std::size_t value_size) {
-    CONCLAVE_ASSERT(!key.empty() && key.size() <= table_key_size_max);
     // It may be erased in the frozen set. That is enough: if the set is restored, the row stops
     // being new.
-    return active_->assign(in, key, value_size, change_set::below::absent);
+    return assign(in, key, value_size, change_set::below::absent);
 }
 
 char* write_buffer::update_space(table in, bytes_view key, std::size_t value_size) {
-    return active_->assign(in, key, value_size, change_set::below::present);
+    return assign(in, key, value_size, change_set::below::present);
 }
 
 std::span<char> write_buffer::edit(table in, bytes_view key, bytes_view value) {
@@ -91,11 +101,16 @@ std::span<char> write_buffer::edit(table in, bytes_view key, bytes_view value) {
 }
 
 void write_buffer::expect_insert(table in, bytes_view key) const {
-    active_->changes_of(in).rows.prefetch(key);
+    if (!is_of_tenant()) {
+        active_->changes_of(in).rows.prefetch(key);
+    }
 }
 
 key_marks write_buffer::prefetch(table in, std::span<bytes_view> keys, value_part wanted) const {
     CONCLAVE_ASSERT(keys.size() <= prefetch_count_max);
+    if (is_of_tenant()) {
+        return prefetch_of_tenant(in, keys, wanted);
+    }
     for (const bytes_view key : keys) {
         active_->changes_of(in).rows.prefetch(key);
         if (frozen_ != nullptr) {
@@ -110,8 +125,13 @@ key_marks write_buffer::prefetch(table in, std::span<bytes_view> keys, value_par
     return base_.prefetch(in, keys, wanted);
 }
 
+std::optional<bytes_view> write_buffer::prefetch_scan(table in, const scan_part& next) const {
+    return is_of_tenant() ? prefetch_scan_of_tenant(in, next) : base_.prefetch_scan(in, next);
+}
+
 void write_buffer::erase(table in, bytes_view key) {
-    active_->erase(in, key);
+    is_of_tenant() ? whole_->erase(stored_table(in), stored_key(tenant_, in, key))
+                   : active_->erase(in, key);
 }
 
 void write_buffer::scan(
@@ -141,6 +161,9 @@ void write_buffer::scan_from(
     erased_visitor pass,
     value_part wanted
 ) const {
+    if (is_of_tenant()) {
+        return scan_of_tenant(in, prefix, from, visit, pass, wanted);
+    }
     added_keys active{active_->changes_of(in).added, prefix, from};
     added_keys frozen;
     if (frozen_ != nullptr) {
@@ -193,9 +216,10 @@ std::size_t write_buffer::weighted_size() const {
     constexpr std::uint64_t page_size = 4096;
     constexpr std::uint64_t history_per_rewritten_byte = 4;
     constexpr std::size_t extra_weight = 7;
-    std::uint64_t excess = active_->changes_of(table::kv_event).rows.size();
+    std::uint64_t excess = active_->changes_of(table::kv_event).rows.size() +
+                           active_->changes_of(table::tenant_event).rows.size();
     for (const table each : all_tables) {
-        if (excess != 0 && each != table::kv_event && active_->has_rows(each)) {
+        if (excess != 0 && !holds_history(each) && active_->has_rows(each)) {
             const std::uint64_t rewritten_size = std::min(
                 active_->changes_of(each).rows.row_count() * page_size, base_.size_of(each)
             );
@@ -206,7 +230,7 @@ std::size_t write_buffer::weighted_size() const {
 }
 
 std::shared_ptr<const change_set> write_buffer::freeze(bool wants_shrinking) {
-    CONCLAVE_ASSERT(frozen_ == nullptr);
+    CONCLAVE_ASSERT(!is_of_tenant() && frozen_ == nullptr);
     active_->wants_shrinking_ = wants_shrinking;
     frozen_ = std::exchange(active_, std::make_shared<change_set>(hash_seed_));
     return frozen_;

@@ -3,6 +3,7 @@
 
 #include "server/core/rows/change_set.hpp"
 #include "server/core/rows/tables.hpp"
+#include "server/core/rows/tenant_keys.hpp"
 
 #include <conclave/function_ref.hpp>
 #include <conclave/types.hpp>
@@ -19,6 +20,18 @@ public:
     /// `hash_seed` should be random in production: see `change_set`. The base must outlive the
     /// buffer.
     explicit write_buffer(table_reader& base, std::uint64_t hash_seed = 0);
+
+    /// The tables of one tenant, within `whole`. It reaches no row of another tenant. Sizes are
+    /// those of `whole`, which must outlive it, and which alone is frozen. The rows of `default`
+    /// are those of `whole` itself.
+    write_buffer(write_buffer& whole, tenant_id tenant)
+        : base_(whole.base_), whole_(&whole), tenant_(tenant) {}
+
+    [[nodiscard]] bool is_of_tenant() const { return whole_ != nullptr; }
+
+    [[nodiscard]] std::size_t key_size_max() const {
+        return table_key_size_max - (is_of_tenant() ? tenant_prefix_size : 0);
+    }
 
     /// A row and where it comes from: what is read from the base may be damaged.
     struct found_row {
@@ -60,7 +73,7 @@ public:
 
     /// See `table_reader`.
     [[nodiscard]] bool wants_prefetch(table in, std::size_t key_count) const {
-        return base_.wants_prefetch(in, key_count);
+        return base_.wants_prefetch(stored_table(in), key_count);
     }
 
     /// See `table_reader`. Empties the keys of the rows that this buffer has.
@@ -68,9 +81,7 @@ public:
     prefetch(table in, std::span<bytes_view> keys, value_part wanted = value_part::whole) const;
 
     /// See `table_reader`.
-    [[nodiscard]] std::optional<bytes_view> prefetch_scan(table in, const scan_part& next) const {
-        return base_.prefetch_scan(in, next);
-    }
+    [[nodiscard]] std::optional<bytes_view> prefetch_scan(table in, const scan_part& next) const;
 
     /// See `table_reader`.
     void require_readable() const { base_.require_readable(); }
@@ -127,7 +138,7 @@ public:
 
     [[nodiscard]] bool has_frozen() const { return frozen_ != nullptr; }
 
-    [[nodiscard]] std::size_t active_size() const { return active_->size(); }
+    [[nodiscard]] std::size_t active_size() const { return active().size(); }
 
     /// `active_size`, for the decision when to write a checkpoint. A later checkpoint rewrites
     /// fewer pages for each change, but the history of keys only grows at its end, and gains
@@ -136,13 +147,40 @@ public:
 
     [[nodiscard]] std::size_t frozen_size() const { return has_frozen() ? frozen_->size() : 0; }
 
-    [[nodiscard]] std::size_t active_row_count() const { return active_->row_count(); }
+    [[nodiscard]] std::size_t active_row_count() const { return active().row_count(); }
 
-    [[nodiscard]] std::size_t active_scattered_count() const { return active_->scattered_count(); }
+    [[nodiscard]] std::size_t active_scattered_count() const { return active().scattered_count(); }
 
 private:
+    [[nodiscard]] const change_set& active() const {
+        return is_of_tenant() ? *whole_->active_ : *active_;
+    }
+
+    [[nodiscard]] table stored_table(table in) const {
+        return is_of_tenant() ? facts_of(in).of_tenants : in;
+    }
+
+    [[nodiscard]] char*
+    assign(table in, bytes_view key, std::size_t value_size, change_set::below state);
+
+    // tenant_rows.cpp
+    [[nodiscard]] key_marks
+    prefetch_of_tenant(table in, std::span<bytes_view> keys, value_part wanted) const;
+    [[nodiscard]] std::optional<bytes_view>
+    prefetch_scan_of_tenant(table in, const scan_part& next) const;
+    void scan_of_tenant(
+        table in,
+        bytes_view prefix,
+        bytes_view from,
+        function_ref<bool(bytes_view key, bytes_view value)> visit,
+        erased_visitor pass,
+        value_part wanted
+    ) const;
+
     table_reader& base_;
-    std::uint64_t hash_seed_;
+    write_buffer* whole_ = nullptr; ///< if set, it has the changes, and this has none
+    tenant_id tenant_;
+    std::uint64_t hash_seed_ = 0;
     std::shared_ptr<change_set> active_;
     std::shared_ptr<change_set> frozen_;
 };

@@ -46,8 +46,10 @@ std::optional<zxid> first_unfinished_in(rows::write_buffer& rows) {
 
 } // namespace
 
-etcd_snapshot_writer::etcd_snapshot_writer(rows::table_reader& from)
-    : rows_(from)
+etcd_snapshot_writer::etcd_snapshot_writer(rows::table_reader& from, tenant_id tenant)
+    : whole_(from)
+    , of_tenant_(whole_, tenant)
+    , rows_(tenant == tenant_id{} ? whole_ : of_tenant_)
     , state_(rows_)
     , first_unfinished_(first_unfinished_in(rows_))
     , pass_(std::in_place, written_) {

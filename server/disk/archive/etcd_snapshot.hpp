@@ -29,7 +29,7 @@ inline constexpr bytes_view etcd_storage_version = "3.6.0";
 class etcd_snapshot_writer {
 public:
     /// `from` must outlive this, and must not change.
-    explicit etcd_snapshot_writer(rows::table_reader& from);
+    explicit etcd_snapshot_writer(rows::table_reader& from, tenant_id tenant = {});
 
     /// Reads about `size` bytes, and appends them to `out` unless this is the first pass.
     /// Precondition: it is not complete.
@@ -67,7 +67,9 @@ private:
     void write_leases(std::size_t size);
     void write_meta();
 
-    rows::write_buffer rows_; ///< stays empty
+    rows::write_buffer whole_; ///< stays empty
+    rows::write_buffer of_tenant_;
+    rows::write_buffer& rows_; ///< one of the two
     const kv::state state_;
     std::optional<zxid> first_unfinished_;
     std::optional<std::uint64_t> file_size_; ///< known after the first pass

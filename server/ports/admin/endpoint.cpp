@@ -22,6 +22,17 @@ std::vector<http_door> doors_of(const endpoint_settings& configured) {
     return doors;
 }
 
+/// Probes and the console's files are the same for all callers, and give no rights.
+bool try_enter_tenant(caller& by, const http_request& head, const route& to) {
+    return to.needs == operation::probe || to.needs == operation::see_console ||
+           access::enter_tenant(
+               by,
+               head.certified_tenant,
+               head.certified_subject,
+               head.parameter("tenant").value_or("")
+           );
+}
+
 } // namespace
 
 endpoint::endpoint(endpoint_settings configured, std::function<void(core_gate::question)> to_core)
@@ -108,6 +119,7 @@ void endpoint::stop() {
     server_.stop();
     // What waits there holds connections, which must go before the server does.
     core_.clear();
+    tenants_.clear();
     clients_.clear();
     worker_.stop();
     hub_.clear();
@@ -154,13 +166,29 @@ endpoint::refuse(const http_request& head, const route_table::match& to) const {
         return refusal;
     }
     const bytes_view token_file = token_file_for(head, settings_.credentials);
-    const std::optional<caller> by = identify(head, settings_.credentials);
+    std::optional<caller> by = identify(head, settings_.credentials);
     if (!by) {
         note_refusal(head, {}, "adminAuth");
         return refusal_of(verdict::not_authenticated, token_file, settings_.access);
     }
-    const verdict decided =
-        authorize(settings_.access, *by, is_public ? operation::probe : to.found->needs);
+    if (!try_enter_tenant(*by, head, *to.found)) {
+        note_refusal(head, by->who, "adminRequest");
+        const bool is_anonymous = by->is == role::anybody && head.certified_tenant.empty();
+        return is_anonymous
+                   ? refusal_of(verdict::not_authenticated, token_file, settings_.access)
+                   : problem(403, "permission denied: only operators may ask about another tenant");
+    }
+    if (!by->tenant.empty() && !is_offered_to_tenants(*to.found)) {
+        return problem(
+            403,
+            "this request is not available within a tenant: an operator can make it without one"
+        );
+    }
+    const verdict decided = authorize(
+        by->tenant.empty() ? settings_.access : access::within_tenant(settings_.access),
+        *by,
+        is_public ? operation::probe : to.found->needs
+    );
     if (decided != verdict::allowed && head.method != "GET" && head.method != "HEAD") {
         note_refusal(head, by->who, "adminRequest");
     }
@@ -181,10 +209,16 @@ void endpoint::serve(const exchange_pointer& asked) {
     const http_request& head = asked->request();
     route_table::match to = routes_.find(head.method, head.path);
     std::optional<caller> by = identify(head, settings_.credentials);
-    if (!by) { // the token file has changed since the request was admitted
+    if (!by || !try_enter_tenant(
+                   *by, head, *to.found
+               )) { // the token file has changed since the request was admitted
         return asked->respond(refusal_of(verdict::not_authenticated, {}, settings_.access));
     }
-    to.found->serve({asked, *std::move(by), std::move(to.tail)});
+    if (!by->tenant.empty() && !is_offered_to_tenants(*to.found)) {
+        return asked->respond(refusal_of(verdict::not_permitted));
+    }
+    const routed_request routed{asked, *std::move(by), std::move(to.tail)};
+    routed.by.tenant.empty() ? to.found->serve(routed) : tenants_.serve(routed);
 }
 
 } // namespace conclave::admin

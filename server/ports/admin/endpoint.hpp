@@ -3,6 +3,7 @@
 
 #include "server/ports/admin/api/backup_port.hpp"
 #include "server/ports/admin/api/health_settings.hpp"
+#include "server/ports/admin/api/tenant_scopes.hpp"
 #include "server/ports/admin/commands/commands.hpp"
 #include "server/ports/admin/http/http_server.hpp"
 #include "server/ports/admin/keys/local_call.hpp"
@@ -89,6 +90,7 @@ private:
     background_worker worker_;
     watch_hub hub_;
     local_calls calls_;
+    tenant_scopes tenants_{context_, clients_};
 };
 
 } // namespace conclave::admin

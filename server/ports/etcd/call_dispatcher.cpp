@@ -12,7 +12,9 @@ namespace conclave::etcd {
 
 void call_dispatcher::on_open(const connection_pointer& added, std::uint64_t seen_count) {
     connections_.emplace(added->number(), added);
-    if (when_closed_) {
+    if (!replica_.on_open(added->number(), added->tenant(), added->peer_text())) {
+        added->cut_off();
+    } else if (when_closed_) {
         added->stop();
     } else if (seen_count != change_count_) {
         added->set_available(is_available());
@@ -34,7 +36,7 @@ void call_dispatcher::on_requests(const connection_pointer& from, session_reques
     for (const std::uint32_t stream : std::exchange(what.metrics, {})) {
         std::shared_ptr<const bytes> page;
         if (contain("collecting the metrics of the etcd port", [&] {
-                page = replica_.metrics();
+                page = replica_.metrics(from->number());
             })) {
             from->deliver_metrics(stream, std::move(page));
         } else {
@@ -282,6 +284,12 @@ void call_dispatcher::stop(std::function<void()> when_closed) {
         each->stop();
     }
     report_closed();
+}
+
+void call_dispatcher::cut_off(std::uint32_t number) {
+    if (const connection_pointer found = find(number)) {
+        found->cut_off();
+    }
 }
 
 void call_dispatcher::cut_off() {

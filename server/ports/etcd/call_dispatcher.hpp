@@ -65,6 +65,9 @@ public:
     /// Closes all connections.
     void cut_off();
 
+    /// Closes that connection, if it is open.
+    void cut_off(std::uint32_t number);
+
     [[nodiscard]] std::size_t connection_count() const { return connections_.size(); }
 
 private:

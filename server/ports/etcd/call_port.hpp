@@ -13,6 +13,13 @@ class call_port {
 public:
     virtual ~call_port() = default;
 
+    /// `tenant`: the one that the connection has selected; empty: `default`.
+    /// @return false if the connection must be closed; `on_closed` follows all the same
+    [[nodiscard]] virtual bool
+    on_open(std::uint32_t /*connection*/, bytes_view /*tenant*/, bytes_view /*peer*/) {
+        return true;
+    }
+
     /// Both are false while the call or the message must wait.
     [[nodiscard]] virtual bool wants_call(const kv::call& what) const = 0;
     [[nodiscard]] virtual bool wants_message(kv::call_id from) const = 0;
@@ -26,8 +33,8 @@ public:
     virtual void on_gone(kv::call_id gone) = 0;
     virtual void on_closed(std::uint32_t connection) = 0;
 
-    /// The page /metrics.
-    [[nodiscard]] virtual std::shared_ptr<const bytes> metrics() = 0;
+    /// The page /metrics, as the tenant of that connection may see it.
+    [[nodiscard]] virtual std::shared_ptr<const bytes> metrics(std::uint32_t connection) = 0;
 };
 
 } // namespace conclave::etcd

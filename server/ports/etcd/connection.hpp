@@ -80,6 +80,8 @@ public:
     /// "ip:port"
     [[nodiscard]] bytes_view peer_text() const { return peer_text_; }
 
+    [[nodiscard]] bytes_view tenant() const { return socket_.tenant(); }
+
     /// The encoded `kv::caller` that the client certificate names; empty if there is none.
     [[nodiscard]] bytes_view certified_user() const { return certified_user_; }
 

@@ -54,6 +54,8 @@ public:
     /// handshake: a balancing client sends calls over every connection that has one.
     void set_available(bool is_available) { calls_.set_available(is_available); }
 
+    void cut_off(std::uint32_t connection) { calls_.cut_off(connection); }
+
     /// Closes the listeners, lets calls finish and asks clients to leave; cuts them off after
     /// `limit`.
     /// Calls `when_closed` once.

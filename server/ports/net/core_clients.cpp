@@ -18,12 +18,13 @@ std::optional<std::size_t> core_loop::word_argument_size(bytes_view first_four) 
 void core_loop::on_connect(const connection_pointer& from) {
     open_batch();
     client_connection::core_notes& notes = from->notes_of_core();
-    notes.id = replica_.zookeeper().on_connect(from->peer(), now_);
+    const auto [id, is_admitted] = replica_.connect(from->tenant(), from->peer(), now_);
+    notes.id = id;
     clients_.emplace(notes.id, from);
     if (std::optional<bytes> subject = from->certificate_subject()) {
-        replica_.zookeeper().on_certificate(notes.id, *std::move(subject));
+        replica_.zookeeper_of(id).on_certificate(notes.id, *std::move(subject));
     }
-    if (stopping_ != stop_phase::running) {
+    if (!is_admitted || stopping_ != stop_phase::running) {
         notes.is_closing = true;
         network_.deliver({from, {}, delivery::next_step::close_at_once});
     }
@@ -44,7 +45,8 @@ void core_loop::on_ready(const connection_pointer& from) {
 void core_loop::feed_client(const connection_pointer& from, bytes_view frames) {
     client_connection::core_notes& notes = from->notes_of_core();
     const replica::time_point arrived = from->arrived().time_since_epoch();
-    const bytes_view rest = replica_.zookeeper().on_frames(notes.id, frames, now_, arrived);
+    const bytes_view rest =
+        replica_.zookeeper_of(notes.id).on_frames(notes.id, frames, now_, arrived);
     if (frames.data() != notes.held.data() || rest.size() != frames.size()) {
         bytes{rest}.swap(notes.held);
     }
@@ -54,12 +56,13 @@ void core_loop::feed_client(const connection_pointer& from, bytes_view frames) {
 void core_loop::on_room(const connection_pointer& from) {
     open_batch();
     if (!from->notes_of_core().is_closing) {
-        replica_.zookeeper().go_on(from->notes_of_core().id, now_);
+        const zookeeper::connection_id id = from->notes_of_core().id;
+        replica_.zookeeper_of(id).go_on(id, now_);
     }
 }
 
 bool core_loop::wants(zookeeper::connection_id from, bytes_view frames) const {
-    return replica_.zookeeper().wants_frame(
+    return std::as_const(replica_).zookeeper_of(from).wants_frame(
         from, frames.empty() ? frames : zookeeper::take_frame(frames)
     );
 }
@@ -77,12 +80,12 @@ void core_loop::on_word(const connection_pointer& from, bytes_view word, bytes_v
         open_batch(); // its end sends what is delivered
         network_.deliver({from, std::move(text).value_or(bytes{}), next});
     };
-    if (words_.answer_later && words_.answer_later(word, reply)) {
+    if (words_.answer_later && words_.answer_later(from->tenant(), word, reply)) {
         return;
     }
     std::optional<bytes> text;
     static_cast<void>(contain("answering a four-letter word", [&] {
-        text = words_.answer(word, argument, now_).value_or(bytes{});
+        text = words_.answer(from->tenant(), word, argument, now_).value_or(bytes{});
     }));
     reply(std::move(text));
 }
@@ -91,7 +94,7 @@ void core_loop::on_disconnect(const connection_pointer& gone) {
     open_batch();
     client_connection::core_notes& notes = gone->notes_of_core();
     notes.is_closing = true;
-    replica_.zookeeper().on_disconnect(notes.id);
+    replica_.disconnect(notes.id);
     clients_.erase(notes.id);
     if (logins_ != nullptr) {
         logins_->forget(notes.id);
@@ -112,7 +115,7 @@ void core_loop::on_login(zookeeper::connection_id of, std::optional<sasl::outcom
         if (stopping_ == stop_phase::running) {
             open_batch();
             if (checked) {
-                replica_.zookeeper().on_login(of, *checked, now_);
+                replica_.zookeeper_of(of).on_login(of, *checked, now_);
             } else if (const auto at = clients_.find(of); at != clients_.end()) {
                 at->second->notes_of_core().is_closing = true;
                 network_.deliver({at->second, {}, delivery::next_step::close});

@@ -25,15 +25,18 @@ struct word_port {
     /// none. Any thread.
     std::function<std::optional<std::size_t>(bytes_view first_four)> argument_size;
 
-    /// The text; nothing: the connection is closed without one. Core thread.
-    std::function<std::optional<bytes>(bytes_view word, bytes_view argument, replica::instant now)>
+    /// The text; nothing: the connection is closed without one. `tenant` is that of the connection;
+    /// empty: `default`. Core thread.
+    std::function<std::optional<bytes>(
+        bytes_view tenant, bytes_view word, bytes_view argument, replica::instant now
+    )>
         answer;
 
     /// Gets the text, or nothing if it could not be made. Core thread.
     using receiver = std::function<void(std::optional<bytes> text)>;
 
     /// Is asked first, unless it is empty. Returns true if it will answer the word later.
-    std::function<bool(bytes_view word, const receiver& reply)> answer_later{};
+    std::function<bool(bytes_view tenant, bytes_view word, const receiver& reply)> answer_later{};
 };
 
 /// How long an orderly stop may take.

@@ -90,14 +90,26 @@ int verify_with_filter(X509_STORE_CTX* check, void* filter) {
     ));
 }
 
+/// The session finds the error, and ignores the certificate.
+int verify_without_failing(X509_STORE_CTX* check, void* filter) {
+    const bool is_accepted = verify_with_filter(check, filter) == 1;
+    X509_STORE_CTX_set_error(check, is_accepted ? X509_V_OK : X509_V_ERR_CERT_UNTRUSTED);
+    return 1;
+}
+
 /// OpenSSL's context owns the filter, because sessions may outlive the `context`.
-const certificate_filter* use_filter(SSL_CTX* to, std::unique_ptr<certificate_filter> filter) {
+const certificate_filter*
+use_filter(SSL_CTX* to, std::unique_ptr<certificate_filter> filter, client_auth wanted) {
     const auto free_filter = [](void*, void* owned, CRYPTO_EX_DATA*, int, long, void*) {
         delete static_cast<certificate_filter*>(owned);
     };
     static const int slot = SSL_CTX_get_ex_new_index(0, nullptr, nullptr, nullptr, free_filter);
     must(SSL_CTX_set_ex_data(to, slot, filter.get()) == 1, "set up TLS");
-    SSL_CTX_set_cert_verify_callback(to, &verify_with_filter, filter.get());
+    SSL_CTX_set_cert_verify_callback(
+        to,
+        wanted == client_auth::offer ? &verify_without_failing : &verify_with_filter,
+        filter.get()
+    );
     return filter.release();
 }
 
@@ -118,6 +130,7 @@ int verify_mode(client_auth wanted) {
     case client_auth::none:
         return SSL_VERIFY_NONE;
     case client_auth::want:
+    case client_auth::offer:
         return SSL_VERIFY_PEER;
     case client_auth::need:
         return SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
@@ -184,7 +197,9 @@ context::context(const settings& from, const context* identity_of)
         std::ranges::move(describe_expired_anchors(whom, from), std::back_inserter(warnings_));
     }
     lists_ = std::make_shared<const revocation_lists>(from);
-    filter_ = use_filter(made, std::make_unique<certificate_filter>(from, lists_));
+    may_ignore_certificate_ = from.authentication == client_auth::offer;
+    filter_ =
+        use_filter(made, std::make_unique<certificate_filter>(from, lists_), from.authentication);
     expiry_ = find_expiry(own, whom);
     SSL_CTX_set_verify(made, verify_mode(from.authentication), nullptr);
     if (from.application_protocols != nullptr) {

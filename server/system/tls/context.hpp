@@ -40,7 +40,11 @@ public:
     /// Sentences about the settings and files that the operator should read, for the log.
     [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
 
+    /// See `client_auth::offer`.
+    [[nodiscard]] bool may_ignore_certificate() const { return may_ignore_certificate_; }
+
 private:
+    bool may_ignore_certificate_ = false;
     context_pointer native_;
     bool has_go_rules_;
     std::string listener_;

@@ -45,6 +45,7 @@ session::session(const context& shared, int descriptor, side own, const std::str
     : native_(SSL_new(shared.native()))
     , descriptor_(descriptor)
     , has_go_rules_(shared.has_go_rules())
+    , may_ignore_certificate_(shared.may_ignore_certificate())
     , listener_(shared.listener())
     , revoked_(shared.revoked()) {
     bio_pointer socket = make_socket_bio(descriptor);
@@ -101,10 +102,12 @@ progress session::shake_hands() {
     // see all that OpenSSL holds after a change of keys.
     holds_input_ = is == progress::done;
     const X509* const certificate = SSL_get0_peer_certificate(native_.get());
-    if (is != progress::done || certificate == nullptr) {
+    if (is != progress::done || certificate == nullptr ||
+        (may_ignore_certificate_ && SSL_get_verify_result(native_.get()) != X509_V_OK)) {
         return is;
     }
     peer_subject_ = subject_text(X509_get_subject_name(certificate));
+    peer_tenant_ = tenant_in(X509_get_subject_name(certificate));
     if (revoked_ != nullptr) {
         entry_.emplace(*revoked_, listener_, descriptor_, peer_chain{native_.get()});
     }

@@ -68,6 +68,9 @@ public:
     /// certificate, and before the handshake is done. Any thread from then on.
     [[nodiscard]] const std::optional<bytes>& peer_subject() const { return peer_subject_; }
 
+    /// See `tenant_in`; empty if there is no `peer_subject`. Any thread, as that.
+    [[nodiscard]] const bytes& peer_tenant() const { return peer_tenant_; }
+
     /// The common name in the certificate of the other side, in UTF-8; empty if there is none.
     [[nodiscard]] bytes peer_common_name() const;
 
@@ -84,10 +87,12 @@ private:
     ssl_pointer native_;
     int descriptor_;
     bool has_go_rules_;
+    bool may_ignore_certificate_;
     std::string listener_;
     revocations* revoked_;
     std::optional<revocations::entry> entry_; ///< while the other side has a certificate
     std::optional<bytes> peer_subject_;
+    bytes peer_tenant_;
     std::string failure_;
     bool holds_input_ = false;
 };

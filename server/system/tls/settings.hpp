@@ -15,6 +15,8 @@ enum class client_auth {
     none, ///< no certificate
     want, ///< one, if there is one
     need, ///< one
+    /// As `want`, but a certificate that is not trusted counts as none, and the handshake goes on.
+    offer,
 };
 
 /// Further conditions for a certificate that is trusted, as etcd has them. An empty one is met.

@@ -47,7 +47,7 @@ public:
 
     void on_closed(std::uint32_t /*connection*/) override {}
 
-    [[nodiscard]] std::shared_ptr<const bytes> metrics() override {
+    [[nodiscard]] std::shared_ptr<const bytes> metrics(std::uint32_t /*connection*/) override {
         if (!has_metrics) {
             throw std::length_error{"too many metrics"};
         }

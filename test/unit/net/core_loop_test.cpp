@@ -72,7 +72,7 @@ net::word_port srvr_only() {
             const bool is_word = first_four == "srvr" || first_four == "fail";
             return is_word ? std::optional<std::size_t>{0} : std::nullopt;
         },
-        [](bytes_view word, bytes_view, replica::instant) -> std::optional<bytes> {
+        [](bytes_view, bytes_view word, bytes_view, replica::instant) -> std::optional<bytes> {
             if (word == "fail") {
                 throw std::length_error{"too long"};
             }

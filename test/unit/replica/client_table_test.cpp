@@ -14,8 +14,8 @@ constexpr session_id moving{7};
 
 TEST_CASE("client table: a session belongs to the connection bound last", "[replica][clients]") {
     zookeeper::client_table clients;
-    zookeeper::connection& first = clients.add({"10.0.0.1", 1}, {});
-    zookeeper::connection& second = clients.add({"10.0.0.1", 2}, {});
+    zookeeper::connection& first = clients.add(clients.draw_id(), {"10.0.0.1", 1}, {});
+    zookeeper::connection& second = clients.add(clients.draw_id(), {"10.0.0.1", 2}, {});
     first.session = second.session = moving;
     clients.bind(moving, first);
     clients.bind(moving, second);
@@ -29,10 +29,10 @@ TEST_CASE("client table: a session belongs to the connection bound last", "[repl
 
 TEST_CASE("client table: ids ascend and are not used again", "[replica][clients]") {
     zookeeper::client_table clients;
-    const zookeeper::connection_id first = clients.add({}, {}).id;
+    const zookeeper::connection_id first = clients.add(clients.draw_id(), {}, {}).id;
     clients.remove(*clients.find(first));
-    const zookeeper::connection_id second = clients.add({}, {}).id;
-    const zookeeper::connection_id third = clients.add({}, {}).id;
+    const zookeeper::connection_id second = clients.add(clients.draw_id(), {}, {}).id;
+    const zookeeper::connection_id third = clients.add(clients.draw_id(), {}, {}).id;
     CHECK(clients.find(first) == nullptr);
     CHECK(clients.ids() == std::vector{second, third});
     CHECK(second > first);
@@ -40,8 +40,8 @@ TEST_CASE("client table: ids ascend and are not used again", "[replica][clients]
 
 TEST_CASE("client table: output is taken once and in the order of marking", "[replica][clients]") {
     zookeeper::client_table clients;
-    zookeeper::connection& first = clients.add({}, {});
-    zookeeper::connection& second = clients.add({}, {});
+    zookeeper::connection& first = clients.add(clients.draw_id(), {}, {});
+    zookeeper::connection& second = clients.add(clients.draw_id(), {}, {});
     second.outbox = "b";
     clients.mark_output(second);
     first.outbox = "a";
@@ -63,13 +63,13 @@ TEST_CASE(
     "client table: a connection closes after the replies that it waits for", "[replica][clients]"
 ) {
     zookeeper::client_table clients;
-    zookeeper::connection& busy = clients.add({}, {});
+    zookeeper::connection& busy = clients.add(clients.draw_id(), {}, {});
     busy.waiting.push({});
     clients.close_when_answered(busy);
     CHECK(busy.phase == zookeeper::connection_phase::closing);
     CHECK_FALSE(busy.close_after_output);
 
-    zookeeper::connection& idle = clients.add({}, {});
+    zookeeper::connection& idle = clients.add(clients.draw_id(), {}, {});
     clients.close_when_answered(idle);
     std::vector<zookeeper::client_output> taken;
     clients.take_output(taken);

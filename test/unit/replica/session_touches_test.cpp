@@ -18,7 +18,7 @@ struct connected_clients {
 
     explicit connected_clients(std::int64_t count) {
         for (std::int64_t id = 1; id <= count; ++id) {
-            zookeeper::connection& added = clients.add({}, {});
+            zookeeper::connection& added = clients.add(clients.draw_id(), {}, {});
             added.session = session_id{id};
             added.timeout_ms = 4000;
         }

@@ -205,14 +205,14 @@ TEST_CASE("checkpoint store: a newer format is refused and nothing is touched", 
     const auto directory = here.path() / "checkpoint";
     must_commit(*must_open(settings_in(directory)), {{{table::node, "a"}, "1"}});
     bytes version;
-    jute::writer{version}(std::int32_t{5});
+    jute::writer{version}(std::int32_t{6});
     foreign_writer{directory}.put("meta", "format_version", version).commit();
     const bytes before = file_octets(directory / "data.mdb");
 
     const store_error refused = must_refuse(directory);
 
     CHECK(refused.code == store_errc::newer_format);
-    CHECK_THAT(refused.text, Catch::Contains("has format 5") && Catch::Contains("up to 4"));
+    CHECK_THAT(refused.text, Catch::Contains("has format 6") && Catch::Contains("up to 5"));
     CHECK(file_octets(directory / "data.mdb") == before);
 }
 

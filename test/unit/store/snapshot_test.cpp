@@ -328,7 +328,7 @@ TEST_CASE(
 
 TEST_CASE("snapshot: a later format or another cluster is refused", "[store][snapshot]") {
     CHECK(must_refuse(crafted_stream{}.header(2, 1).octets()).code == store_errc::newer_format);
-    CHECK(must_refuse(crafted_stream{}.header(1, 4).octets()).code == store_errc::newer_format);
+    CHECK(must_refuse(crafted_stream{}.header(1, 6).octets()).code == store_errc::newer_format);
 
     const temporary_directory here;
     auto target = target_in(here.path() / "restored");

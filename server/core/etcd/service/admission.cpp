@@ -4,6 +4,7 @@
 #include "server/core/etcd/kv/messages/lease_messages.hpp"
 #include "server/core/etcd/kv/state/rights.hpp"
 #include "server/core/etcd/service/key_calls.hpp"
+#include "server/core/etcd/service/member_change.hpp"
 
 #include <algorithm>
 
@@ -77,7 +78,7 @@ bytes_view key_calls::caller_of(const kv::call& what) {
     if (what.token.empty()) {
         return what.user;
     }
-    const std::optional<secret> key = host_.history().password_key();
+    const std::optional<secret> key = host_.password_key();
     if (!key) {
         return kv::caller_with_invalid_token;
     }
@@ -92,7 +93,7 @@ bytes key_calls::user_of(const kv::call& what) const {
     if (what.token.empty()) {
         return bytes{kv::user_name(what.user)};
     }
-    const std::optional<secret> key = host_.history().password_key();
+    const std::optional<secret> key = host_.password_key();
     return key ? tokens_.name_in(*key, what.token) : bytes{};
 }
 
@@ -113,6 +114,10 @@ bool key_calls::is_unchecked(const kv::call& what) const {
 }
 
 kv::error key_calls::objection_to(const kv::call& what) const {
+    if ((is_member_change(what.what) || what.what == method::move_leader) &&
+        !host_.tenant().is_default()) {
+        return kv::error::permission_denied;
+    }
     if (is_unchecked(what)) {
         return kv::error::none;
     }

@@ -124,7 +124,7 @@ void key_calls::finish_login(const kv::call& what, bytes_view verified_hash) {
         return begin_login(what); // changed in the meantime
     }
     const bytes token =
-        tokens_.issue(host_.history().password_key().value(), name, host_.time_of_input().wall_ms);
+        tokens_.issue(host_.password_key().value(), name, host_.time_of_input().wall_ms);
     answer(what.id, kv::encode(kv::authenticate_response{{}, {token}}));
 }
 

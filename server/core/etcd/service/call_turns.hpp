@@ -42,6 +42,8 @@ public:
         return accounts_.contains(connection);
     }
 
+    [[nodiscard]] std::size_t connection_count() const { return accounts_.size(); }
+
     /// That of a connection without calls so far is new.
     [[nodiscard]] const account& account_of(std::uint32_t connection) const;
 

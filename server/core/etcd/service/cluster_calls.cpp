@@ -67,9 +67,11 @@ bool key_calls::is_published() const {
            std::ranges::equal(known->client_urls, settings_.client_urls, is_same);
 }
 
-/// Publishing is a write to the key store, so it waits until a client has used that store.
+/// Publishing is a write to the key store, so it waits until a client has used that store. Only
+/// `default` has introductions, and a data format to keep.
 bool key_calls::may_publish() const {
-    return keys_.is_active() || replica::has_named_members(server_.ensemble);
+    return keys_.is_active() || replica::has_named_members(server_.ensemble) ||
+           !host_.tenant().is_default();
 }
 
 void key_calls::publish_client_urls() {

@@ -51,6 +51,8 @@ public:
 
     void on_ended(kv::call_id which);
 
+    [[nodiscard]] bool empty() const { return queues_.empty(); }
+
 private:
     using queue_key = std::tuple<std::uint32_t, bytes, kv::method>;
 

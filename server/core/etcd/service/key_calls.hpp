@@ -154,6 +154,12 @@ public:
     [[nodiscard]] bool has_work() const;
     void work(time_point now);
 
+    /// See `replica::service::is_waiting`.
+    [[nodiscard]] bool is_waiting() const {
+        return !barriers_.empty() || !delayed_.empty() || lease_calls_.is_waiting() ||
+               maintenance_.has_defragmentation();
+    }
+
     /// Answers the physical compactions whose rows are all removed.
     void on_swept();
 

@@ -14,23 +14,26 @@ key_quota::key_quota(
     const kv::state& keys,
     kv::usage& used,
     const lease_registry& leases,
-    const key_settings& configured
+    const key_settings& configured,
+    bytes tenant
 )
     : keys_(keys)
     , usage_(used)
     , leases_(leases)
-    , size_max_(configured.quota)
-    , always_counts_history_(configured.quota_always_counts_history) {}
+    , settings_(configured)
+    , tenant_(std::move(tenant)) {}
 
 std::int64_t key_quota::used_size() const {
-    return is_exempt()
-               ? keys_.live_size()
-               : usage_.size() + kv::lease_size * static_cast<std::int64_t>(leases_.count());
+    const std::int64_t own =
+        is_exempt() ? keys_.live_size()
+                    : usage_.size() + kv::lease_size * static_cast<std::int64_t>(leases_.count());
+    return own + (settings_.other_size ? settings_.other_size() : 0);
 }
 
 /// A restart with a higher quota ends the alarm.
 bool key_quota::has_alarm() const {
-    return used_size() > size_max_ || (!is_exempt() && usage_.alarm_quota() >= size_max_);
+    return used_size() > settings_.quota ||
+           (!is_exempt() && usage_.alarm_quota() >= settings_.quota);
 }
 
 void key_quota::forget_promises(zxid finished) {
@@ -52,7 +55,7 @@ key_quota::admission key_quota::admit(const proposal& next, zxid finished) {
     if (needed == 0) {
         return admission::admitted;
     }
-    if (used_size() + (is_exempt() ? 0 : promised_size_ + needed) > size_max_) {
+    if (used_size() + (is_exempt() ? 0 : promised_size_ + needed) > settings_.quota) {
         return admission::exceeds_quota;
     }
     if (has_alarm()) {
@@ -81,16 +84,17 @@ void key_quota::on_refusal() {
     if (is_exempt()) {
         return; // its alarm follows from the size alone
     }
-    if (usage_.alarm_quota() != size_max_) {
+    if (usage_.alarm_quota() != settings_.quota) {
         log(log_level::warning,
-            "alarm NOSPACE raised: a write of an etcd client exceeds etcd.quotaBackendBytes, so "
+            "alarm NOSPACE raised: a write of an etcd client exceeds {}, so "
             "puts and new leases are refused size_bytes={} quota_bytes={}. Run etcdctl compact, "
             "defrag and alarm disarm; delete keys first if they fill the quota without their "
             "history",
+            tenant_.empty() ? "etcd.quotaBackendBytes" : "the bytes of tenant " + tenant_,
             used_size(),
-            size_max_);
+            settings_.quota);
     }
-    usage_.raise_alarm(size_max_);
+    usage_.raise_alarm(settings_.quota);
 }
 
 void key_quota::warn_of_exemption() {
@@ -101,7 +105,7 @@ void key_quota::warn_of_exemption() {
             "Set etcd.quotaAlwaysCountsHistory=true once the quota holds all changes between two "
             "compactions (docs/upgrade.md)",
             usage_.size(),
-            size_max_);
+            settings_.quota);
     }
 }
 

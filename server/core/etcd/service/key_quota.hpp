@@ -24,12 +24,13 @@ namespace conclave::etcd {
 /// Owner: the service; core thread only.
 class key_quota {
 public:
-    /// All but `configured` must outlive this.
+    /// The first four must outlive this. `tenant`: its name; empty for `default`.
     key_quota(
         const kv::state& keys,
         kv::usage& used,
         const lease_registry& leases,
-        const key_settings& configured
+        const key_settings& configured,
+        bytes tenant = {}
     );
 
     /// A write that the leader is about to propose.
@@ -76,15 +77,17 @@ private:
         std::size_t row_count{};
     };
 
-    [[nodiscard]] bool is_exempt() const { return usage_.is_exempt() && !always_counts_history_; }
+    [[nodiscard]] bool is_exempt() const {
+        return usage_.is_exempt() && !settings_.quota_always_counts_history;
+    }
 
     void forget_promises(zxid finished);
 
     const kv::state& keys_;
     kv::usage& usage_;
     const lease_registry& leases_;
-    const std::int64_t size_max_;
-    const bool always_counts_history_;
+    const key_settings& settings_;
+    const bytes tenant_;
     std::deque<promise> promises_;
     std::int64_t promised_size_ = 0;
     std::size_t promised_row_count_ = 0;

@@ -155,7 +155,13 @@ void lease_calls::propose_due(const replica::expiry_delay& by, time_point now) {
     expiries_.summarize(logged_at);
     for (const kv::lease_id each : leases_.expired(by, now)) {
         leases_.mark_closing(each);
-        expiries_.line(logged_at, log_level::info, "lease expired id={:x}", each.value);
+        expiries_.line(
+            logged_at,
+            log_level::info,
+            "lease expired id={:x}{}",
+            each.value,
+            host_.tenant().log_field
+        );
         kv::lease_request revoked;
         revoked.id = each.value;
         owner_.propose_order(method::lease_revoke, kv::encode(revoked));

@@ -72,6 +72,14 @@ public:
 
     void sample_revision(time_point now) { compaction_.sample(keys_.revision(), now); }
 
+    void set_compaction(const key_settings& configured) {
+        compaction_ = auto_compaction{configured};
+    }
+
+    [[nodiscard]] bool is_waiting() const {
+        return !late_answers_.empty() || leases_.has_unasked();
+    }
+
     void mark_closing(kv::lease_id which) { leases_.mark_closing(which); }
 
     [[nodiscard]] const lease_registry& leases() const { return leases_; }

@@ -65,6 +65,8 @@ public:
         obstacle_source_ = std::move(source);
     }
 
+    [[nodiscard]] bool has_defragmentation() const { return !awaiting_checkpoint_.empty(); }
+
 private:
     struct defragmentation {
         std::set<kv::call_id> calls;           ///< it continues without them, as in etcd

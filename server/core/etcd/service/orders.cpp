@@ -101,8 +101,11 @@ bool service::can_decide(const replica::forwarded_request& request) const {
     const method what = method_of(request);
     const bool reads_alarms = what == method::put || what == method::txn ||
                               what == method::lease_grant || what == method::set_alarm;
-    return !reads_alarms || (alarm_proposal_ <= host_.history().last_applied().at &&
-                             alarm_order_ <= orders_finished_up_to());
+    // The long order of one tenant must not hold up the writes of all others.
+    const bool is_order_finished =
+        alarm_order_ <= orders_finished_up_to() || !host_.tenant().is_default();
+    return !reads_alarms ||
+           (alarm_proposal_ <= host_.history().last_applied().at && is_order_finished);
 }
 
 bool service::may_change_alarms(const decision& next) const {

@@ -79,6 +79,18 @@ bool service::wants_calls() const {
            calls_.turns().waiting_size() < host_.configured().flow.uncommitted_size_max;
 }
 
+void service::set_limits(
+    std::int64_t quota, std::chrono::milliseconds compaction_period, std::int64_t revision_count
+) {
+    settings_.quota = quota;
+    if (settings_.compaction_period != compaction_period ||
+        settings_.compaction_revision_count != revision_count) {
+        settings_.compaction_period = compaction_period;
+        settings_.compaction_revision_count = revision_count;
+        calls_.lease_part().set_compaction(settings_);
+    }
+}
+
 // ---- the state ----
 
 rows::digest service::digest() const {
@@ -137,6 +149,10 @@ bool service::has_work() const {
     return may_continue_order() || is_sweep_due() || calls_.has_work();
 }
 
+bool service::is_waiting() const {
+    return !unfinished_orders_.empty() || keys_.has_to_sweep() || calls_.is_waiting();
+}
+
 void service::work() {
     continue_orders();
     calls_.work(now_.monotonic);
@@ -167,7 +183,7 @@ bool service::on_message(server_id from, bytes_view frame) {
 
 /// Clients must see the same ids also before there is a leader.
 void service::on_start() {
-    if (const std::optional<secret> key = host_.history().password_key()) {
+    if (const std::optional<secret> key = host_.password_key()) {
         calls_.set_cluster(cluster_id_of(*key));
     }
 }
@@ -178,7 +194,7 @@ void service::before_resending(replica::new_contact why) {
         keys_begun_in_ = {};
         counting_.reset();
         proposed_revocations_.clear();
-        const cluster_id cluster = cluster_id_of(host_.history().password_key().value());
+        const cluster_id cluster = cluster_id_of(host_.password_key().value());
         calls_.begin_epoch(host_.place().current, cluster, now_.monotonic);
         // A new leader gets no write whose client has given up.
         host_.forget_writes(*this, [](const replica::own_write& each) { return each.client == 0; });
@@ -223,7 +239,12 @@ void service::end_batch() {
     calls_.prepare_streams_for_leaving();
     stall_of_orders_.note(of_orders_.awaits == replica::account::wait::rows, now_.monotonic);
     quota_.warn_of_exemption();
-    if (host_.is_checkpoint_running()) {
+    if (!host_.tenant().is_default()) {
+        // All tenants share the file, so Defragment ends when the compacted changes are removed.
+        if (calls_.maintenance().try_assign_checkpoint()) {
+            calls_.maintenance().on_checkpoint(true);
+        }
+    } else if (host_.is_checkpoint_running()) {
         if (calls_.maintenance().awaits_checkpoint()) {
             host_.request_checkpoint(); // so that the running one hurries
         }

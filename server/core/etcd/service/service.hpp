@@ -61,6 +61,15 @@ public:
         calls_.set_budget(prefix, limits);
     }
 
+    void set_tenant_budget(replica::prefix_budgets::tenant_budget& whole) {
+        calls_.turns().budgets().set_tenant(whole);
+    }
+
+    /// Replaces these three values of the settings.
+    void set_limits(
+        std::int64_t quota, std::chrono::milliseconds compaction_period, std::int64_t revision_count
+    );
+
     /// The id by which etcd clients know that server.
     [[nodiscard]] std::uint64_t number_of(server_id member) const {
         return calls_.number_of(member);
@@ -101,7 +110,12 @@ public:
 
     // ---- queries ----
 
+    [[nodiscard]] const key_settings& configured() const { return settings_; }
+
     [[nodiscard]] const kv::state& keys() const { return keys_; }
+
+    /// Counts the connections that have made a call.
+    [[nodiscard]] std::size_t connection_count() const { return calls_.turns().connection_count(); }
 
     [[nodiscard]] const key_quota& quota() const { return quota_; }
 
@@ -162,6 +176,7 @@ private:
     void expect(const std::deque<zab::shared_entry>& committed, std::size_t count) const override;
     [[nodiscard]] bool has_work() const override;
     void work() override;
+    [[nodiscard]] bool is_waiting() const override;
     [[nodiscard]] bool on_message(server_id from, bytes_view frame) override;
     void before_resending(replica::new_contact why) override;
     void after_resending(replica::new_contact why) override;
@@ -219,14 +234,15 @@ private:
     [[nodiscard]] zxid orders_finished_up_to() const;
     void note_lease_expiry(bytes_view revocation);
 
-    const key_settings settings_;
+    key_settings settings_;
     replica::host& host_;
     const replica::instant& now_ = host_.time_of_input();
     std::function<bool()> are_members_open_;
     const rows::write_buffer& rows_;
     kv::state keys_;
     key_calls calls_;
-    key_quota quota_{keys_, keys_.used(), calls_.lease_part().leases(), settings_};
+    key_quota quota_{
+        keys_, keys_.used(), calls_.lease_part().leases(), settings_, host_.tenant().name};
     std::deque<unfinished_order> unfinished_orders_;
     std::multiset<kv::lease_id> revocations_;          ///< among those
     std::multiset<kv::lease_id> proposed_revocations_; ///< by this leader, and not applied

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <vector>
 
 namespace conclave::etcd {
@@ -26,7 +27,9 @@ struct key_settings {
     std::vector<bytes> client_urls;           ///< where clients reach this server; empty: nowhere
     bytes peer_scheme = "http";               ///< of the peer URLs that follow from server lines
     bytes announced_version{default_version}; ///< MAJOR.MINOR.PATCH
-    std::int64_t quota = std::int64_t{2} << 30U;       ///< bytes of the keys with their history
+    std::int64_t quota = std::int64_t{2} << 30U; ///< bytes of the keys with their history
+    /// Returns the bytes of the tenant's znodes, if they count against `quota` too.
+    std::function<std::int64_t()> other_size{};
     bool quota_always_counts_history = false;          ///< also in a store of release 0.2.0
     std::size_t request_size_max = kv::write_size_max; ///< bytes
     std::size_t txn_operation_count_max = kv::operation_count_max; ///< on each branch

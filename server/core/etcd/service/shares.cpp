@@ -48,7 +48,7 @@ void key_calls::set_budget(bytes_view prefix, const replica::budget_limits& limi
         const kv::watch_streams::counter count = [&budgets](bytes_view key, int change) {
             budgets.count_watch(key, change);
         };
-        watches_.count_with(budgets.limits_watches() ? count : nullptr);
+        watches_.count_with(budgets.counts_watches() ? count : nullptr);
     }
     delayed_.look_again(host_.time_of_input().monotonic);
 }

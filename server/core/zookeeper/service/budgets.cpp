@@ -52,7 +52,7 @@ void budget_delays::follow_quota(bytes_view prefix) {
         const session::watch_table::counter count = [this](bytes_view path, int change) {
             budgets_.count_watch(path, change);
         };
-        events_.watches().count_with(budgets_.limits_watches() ? count : nullptr);
+        events_.watches().count_with(budgets_.counts_watches() ? count : nullptr);
     }
     for (delayed_requests& each : delayed_) {
         each.due = now_.monotonic;

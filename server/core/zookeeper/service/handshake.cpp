@@ -117,9 +117,7 @@ session_id session_keeper::draw_session() {
 
 bool session_keeper::knows_password(const connect_request& request) const {
     const bytes_view given = request.password.value_or(bytes_view{});
-    if (equal_in_constant_time(
-            session_password(*history_.password_key(), request.session), given
-        )) {
+    if (equal_in_constant_time(session_password(*host_.password_key(), request.session), given)) {
         return true;
     }
     const bytes imported = state_.imported_password(request.session);
@@ -127,7 +125,7 @@ bool session_keeper::knows_password(const connect_request& request) const {
 }
 
 bool session_keeper::knows_local_password(const connect_request& request) const {
-    const bytes expected = local_session_password(*history_.password_key(), request.session);
+    const bytes expected = local_session_password(*host_.password_key(), request.session);
     return equal_in_constant_time(expected, request.password.value_or(bytes_view{}));
 }
 
@@ -243,8 +241,8 @@ void session_keeper::establish(connection& with, session_id session, zxid owned_
     // that the session came from.
     bytes password = with.is_local ? bytes{} : state_.imported_password(session);
     if (password.empty()) {
-        password = with.is_local ? local_session_password(*history_.password_key(), session)
-                                 : session_password(*history_.password_key(), session);
+        password = with.is_local ? local_session_password(*host_.password_key(), session)
+                                 : session_password(*host_.password_key(), session);
     }
     append_connect_response(
         with.outbox,

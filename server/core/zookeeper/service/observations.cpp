@@ -25,20 +25,21 @@ double in_ms(latency_histogram::duration time) {
     return std::chrono::duration<double, std::milli>(time).count();
 }
 
-void log_slow(const slow_request& what) {
+void log_slow(const slow_request& what, bytes_view last_field) {
     bytes stages;
     for (std::size_t index = 0; index < stage_count; ++index) {
         stages += fmt::format(" {}_ms={:.1f}", stage_names[index], in_ms(what.stages[index]));
     }
     log(log_level::warning,
-        "slow request operation={} path={} session=0x{:x} peer={} zxid=0x{:x} total_ms={:.1f}{}",
+        "slow request operation={} path={} session=0x{:x} peer={} zxid=0x{:x} total_ms={:.1f}{}{}",
         info_of(what.type).name,
         what.path,
         what.session.value,
         what.peer,
         what.at.value,
         in_ms(what.total),
-        stages);
+        stages,
+        last_field);
 }
 
 } // namespace
@@ -88,7 +89,7 @@ void observations::note_slow(slow_request what) {
         what.path.resize(path_size_max);
     }
     if (++line_count_ <= lines_per_second) {
-        log_slow(what);
+        log_slow(what, log_field_);
     }
     append(slow_, std::move(what), slow_kept);
 }

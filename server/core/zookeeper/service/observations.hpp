@@ -59,8 +59,9 @@ public:
     static constexpr std::size_t departed_kept = 4096;
     static constexpr std::size_t path_size_max = 256;
 
-    explicit observations(std::chrono::milliseconds slow_threshold)
-        : slow_threshold_(slow_threshold) {}
+    /// `log_field` ends each line that it logs.
+    explicit observations(std::chrono::milliseconds slow_threshold, bytes log_field = {})
+        : slow_threshold_(slow_threshold), log_field_(std::move(log_field)) {}
 
     void note_request(opcode type, bytes_view body, bool is_write);
 
@@ -122,6 +123,7 @@ private:
     };
 
     std::chrono::milliseconds slow_threshold_;
+    bytes log_field_;
     std::array<counted, opcode_count> operations_{};
     replica::top_talkers talkers_;
     replica::top_talkers subtrees_;

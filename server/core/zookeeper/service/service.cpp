@@ -38,16 +38,20 @@ service_context service::context() {
 // ---- connections ----
 
 connection_id service::on_connect(peer_address peer, instant now) {
+    const connection_id id = draw_connection_id();
+    on_connect(id, std::move(peer), now);
+    return id;
+}
+
+void service::on_connect(connection_id id, peer_address peer, instant now) {
     host_.begin_input(now);
     ++counters_.connections_opened;
-    connection& added = clients_.add(std::move(peer), now);
-    const connection_id id = added.id;
+    connection& added = clients_.add(id, std::move(peer), now);
     added.account.requester = rows::zookeeper_requester(id.value);
     added.account.take_turn = [this, &added] {
         requests_.take_turn(added);
     };
     keeper_.expect_handshake(id);
-    return id;
 }
 
 void service::on_disconnect(connection_id gone) {
@@ -101,7 +105,7 @@ void service::take_outputs(std::vector<client_output>& frames, std::vector<login
     statistics_.note_handed_over();
     reply_size_before_ = counters_.response_bytes;
     clients_.take_output(frames);
-    logins = logins_.take_tokens();
+    std::ranges::move(logins_.take_tokens(), std::back_inserter(logins));
 }
 
 std::optional<std::vector<bytes>> service::take_revocations() {
@@ -227,6 +231,11 @@ status service::current_status() const {
 
 bool service::has_work() const {
     return events_.has_work() || proposer_.has_to_release() || delays_.has_due();
+}
+
+bool service::is_waiting() const {
+    return applying_ || requests_.waiting_count() != 0 || delays_.has_delayed() ||
+           keeper_.awaits_entries();
 }
 
 void service::work() {

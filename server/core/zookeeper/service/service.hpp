@@ -41,6 +41,11 @@ public:
     /// A client connected. Frames of it go to `on_frame`, its end to `on_disconnect`.
     connection_id on_connect(peer_address peer, instant now);
 
+    /// The services of all tenants get their ids from that of `default`.
+    [[nodiscard]] connection_id draw_connection_id() { return clients_.draw_id(); }
+
+    void on_connect(connection_id id, peer_address peer, instant now);
+
     /// Takes one whole frame, without its length. No effect for a connection that is being closed.
     /// `arrived`: when its bytes were read; 0: now.
     void on_frame(connection_id from, bytes_view frame, instant now, time_point arrived = {});
@@ -96,6 +101,16 @@ public:
     /// none, it is ending, or this server does not lead.
     bool end_session(session_id which, instant now) { return keeper_.end_session(which, now); }
 
+    /// They hold from the next handshake on.
+    void set_session_timeouts(std::int32_t ms_min, std::int32_t ms_max) {
+        settings_.session_timeout_ms_min = ms_min;
+        settings_.session_timeout_ms_max = ms_max;
+    }
+
+    void set_tenant_budget(replica::prefix_budgets::tenant_budget& whole) {
+        delays_.budgets().set_tenant(whole);
+    }
+
     void reset_statistics();
     void reset_connection_statistics();
 
@@ -138,6 +153,8 @@ public:
         return clients_.of_session(session);
     }
 
+    [[nodiscard]] const settings& configured() const { return settings_; }
+
     /// The node /zookeeper/config, empty if there is none.
     [[nodiscard]] bytes configuration_text() const;
 
@@ -166,6 +183,7 @@ private:
     [[nodiscard]] time_point next_deadline(time_point latest) const override;
     [[nodiscard]] bool has_work() const override;
     void work() override;
+    [[nodiscard]] bool is_waiting() const override;
     void on_barrier(std::uint64_t token, std::uint64_t subject, bool is_confirmed) override;
     void on_leadership_ended() override;
     void before_resending(replica::new_contact why) override;
@@ -224,7 +242,7 @@ private:
     void set_time_of_nodes();
     [[nodiscard]] write_result tolerate(const misfit& found, zxid at) const;
 
-    const settings settings_;
+    settings settings_;
     replica::host& host_;
     const replica::settings& server_ = host_.configured();
     const instant& now_ = host_.time_of_input();

@@ -62,6 +62,11 @@ public:
 
     void forget_places() { directory_.clear(); }
 
+    /// True if a connection waits until more of the history is applied.
+    [[nodiscard]] bool awaits_entries() const {
+        return !resumed_.empty() || handshakes_.awaits_entries();
+    }
+
 private:
     [[nodiscard]] bool
     hold_handshake(connection& from, const connect_request& request, bytes_view frame);

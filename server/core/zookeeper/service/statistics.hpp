@@ -44,7 +44,7 @@ private:
         std::uint64_t slow_number = 0; ///< if it is that of a slow request
     };
 
-    observations observations_{settings_.slow_request_threshold};
+    observations observations_{settings_.slow_request_threshold, host_.tenant().log_field};
     std::vector<written_reply> unsent_replies_;
 };
 

@@ -44,7 +44,13 @@ void session_keeper::expire_sessions() {
     for (const session_id id : host_.expiry().expired(sessions_, now_.monotonic)) {
         sessions_.mark_closing(id);
         ++counters_.sessions_expired;
-        expiries_.line(logged_at, log_level::info, "session expired id=0x{:x}", id.value);
+        expiries_.line(
+            logged_at,
+            log_level::info,
+            "session expired id=0x{:x}{}",
+            id.value,
+            host_.tenant().log_field
+        );
         force_end(id, {});
     }
 }

@@ -5,9 +5,7 @@
 
 namespace conclave::zookeeper {
 
-connection& client_table::add(peer_address peer, instant now) {
-    const connection_id id = next_;
-    next_ = connection_id{id.value + 1};
+connection& client_table::add(connection_id id, peer_address peer, instant now) {
     auto added = std::make_unique<connection>();
     added->id = id;
     added->who.push_back({"ip", peer.ip});

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <memory>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "conclave/function_ref.hpp"
@@ -33,7 +34,11 @@ public:
     /// server, and tells connections apart by their ids.
     explicit client_table(std::uint64_t boot = 0) : next_{(boot << 33U >> 1U) + 1} {}
 
-    connection& add(peer_address peer, instant now);
+    [[nodiscard]] connection_id draw_id() {
+        return std::exchange(next_, connection_id{next_.value + 1});
+    }
+
+    connection& add(connection_id id, peer_address peer, instant now);
 
     /// A session that is bound to it is bound to none then.
     void remove(const connection& which);

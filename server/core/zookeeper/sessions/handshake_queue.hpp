@@ -49,6 +49,8 @@ public:
 
     void forget_sessions() { awaited_.clear(); }
 
+    [[nodiscard]] bool awaits_entries() const { return !held_.empty() || !awaited_.empty(); }
+
     // ---- time ----
 
     /// The next deadline, or `latest` if that is earlier.

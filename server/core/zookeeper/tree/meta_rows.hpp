@@ -8,6 +8,7 @@ namespace conclave::tree {
 
 inline constexpr bytes_view hash_seed_row = "hash_seed";
 inline constexpr bytes_view counters_row = "tree_counters";
+inline constexpr bytes_view stored_size_row = "tree_size";
 
 struct counters_record {
     std::int64_t node_count{};

@@ -17,7 +17,7 @@ path_hash hash_path(std::uint64_t hash_seed, bytes_view path) {
     return hash;
 }
 
-node_key::node_key(std::uint64_t hash_seed, bytes_view path) {
+node_key::node_key(std::uint64_t hash_seed, bytes_view path, std::size_t size_max) {
     if (path == "/") {
         append(path);
         return;
@@ -41,6 +41,7 @@ node_key::node_key(std::uint64_t hash_seed, bytes_view path) {
     append(name.substr(0, key_name_size_max));
     append(cut);
     append(as_view(hash_path(hash_seed, name)));
+    size_ = size_max;
     long_name_ = name;
 }
 

@@ -29,7 +29,10 @@ inline constexpr std::size_t key_name_size_max =
 /// text of a path has a key that no node has.
 class node_key {
 public:
-    node_key(std::uint64_t hash_seed, bytes_view path);
+    /// A lower `size_max` only shortens the hash of a long name.
+    node_key(
+        std::uint64_t hash_seed, bytes_view path, std::size_t size_max = rows::table_key_size_max
+    );
 
     [[nodiscard]] bytes_view view() const { return {buffer_.data(), size_}; }
 

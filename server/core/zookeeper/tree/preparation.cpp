@@ -127,6 +127,19 @@ bool preparation::would_exceed_quota(bytes_view path, const quota_usage& growth)
            exceeds(quota->limits.bytes_hard, after.bytes, growth.bytes);
 }
 
+/// Writes in flight that free space count only once they are applied.
+bool preparation::try_reserve(std::int64_t size) {
+    constexpr bytes_view whole_tenant; // no quota has this prefix
+    if (!settings_.free_size || size <= 0) {
+        return true;
+    }
+    if (usage_.of(whole_tenant).bytes + size > settings_.free_size()) {
+        return false;
+    }
+    usage_.add(whole_tenant, {0, size});
+    return true;
+}
+
 void preparation::note_usage(bytes_view path, const quota_usage& growth) {
     if (!settings_.enforce_quota) {
         return;

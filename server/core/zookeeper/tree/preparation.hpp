@@ -22,6 +22,9 @@ struct preparation_settings {
     access_settings access;
     bool extended_types = false; ///< key extendedTypesEnabled: TTL nodes
     bool enforce_quota = false;  ///< key enforceQuota: hard limits
+    /// Returns the bytes that the tenant may still add, as `tree::stored_size` counts them. Null:
+    /// there is no such limit.
+    std::function<std::int64_t()> free_size{};
 };
 
 /// Who asks.
@@ -104,6 +107,7 @@ private:
     [[nodiscard]] bool may_change(bytes_view path, const requester& by) const;
     [[nodiscard]] bool may_limit(bytes_view limited, const requester& by) const;
     [[nodiscard]] bool would_exceed_quota(bytes_view path, const quota_usage& growth) const;
+    [[nodiscard]] bool try_reserve(std::int64_t size);
     void note_usage(bytes_view path, const quota_usage& growth);
 
     void put_created(const create_node& what, pending_node parent);

@@ -93,6 +93,9 @@ result<set_data> preparation::set(const set_data_request& request, const request
     if (!is_version(request.version, node.head.version)) {
         return unexpected{errc::bad_version};
     }
+    if (!try_reserve(growth.bytes)) {
+        return unexpected{errc::quota_exceeded};
+    }
     set_data what;
     what.path = request.path;
     what.data = request.data;
@@ -131,6 +134,9 @@ result<set_acl> preparation::set_access(const set_acl_request& request, const re
     }
     if (!is_version(request.version, node.head.aversion)) {
         return unexpected{errc::bad_version};
+    }
+    if (!try_reserve(std::ssize(*acl) - std::ssize(node.acl))) {
+        return unexpected{errc::quota_exceeded};
     }
     extra_steps_ += steps_of_rewriting(node);
     set_acl what;

@@ -123,7 +123,11 @@ result<create_node> preparation::create(
     if (parent.head.kind() == node_kind::ephemeral) {
         return unexpected{errc::no_children_for_ephemerals};
     }
-    if (would_exceed_quota(path, {1, size_of(request.data)})) {
+    constexpr std::int64_t empty_record_size = 74;
+    if (would_exceed_quota(path, {1, size_of(request.data)}) ||
+        !try_reserve(
+            empty_record_size + std::ssize(path) + std::ssize(*acl) + size_of(request.data)
+        )) {
         return unexpected{errc::quota_exceeded};
     }
 

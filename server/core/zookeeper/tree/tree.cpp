@@ -21,7 +21,7 @@ std::optional<node_view> tree::find(bytes_view path) const {
     if (path.empty()) {
         path = "/";
     }
-    const std::optional<loaded> found = load(node_key{hash_seed_, path}, path);
+    const std::optional<loaded> found = load(key_of(path), path);
     return found ? std::optional{found->node} : std::nullopt;
 }
 

@@ -187,6 +187,9 @@ public:
     /// Paths and data, octets.
     [[nodiscard]] std::int64_t data_size() const { return data_size_; }
 
+    /// Bytes of all paths and node records. Only a tenant other than `default` keeps this count.
+    [[nodiscard]] std::int64_t stored_size() const { return stored_size_; }
+
     [[nodiscard]] rows::digest current_digest() const;
 
     /// Recomputes the digest from all nodes. Slow; for tests and verification.
@@ -205,6 +208,10 @@ private:
 
     /// Returns the name of the node that has this key. Only a long name needs its record.
     [[nodiscard]] bytes_view name_of_child(bytes_view parent, bytes_view key) const;
+
+    [[nodiscard]] node_key key_of(bytes_view path) const {
+        return {hash_seed_, path, rows_.key_size_max()};
+    }
 
     /// A node with the row that it was read from.
     struct loaded {
@@ -271,6 +278,7 @@ private:
     std::uint64_t hash_seed_ = 0;
     std::int64_t node_count_ = 0;
     std::int64_t data_size_ = 0;
+    std::int64_t stored_size_ = 0;
     // A large parent changes with each child, and is hashed only when the digest is needed.
     mutable rows::digest digest_; ///< of all nodes but the unhashed ones
     mutable std::set<bytes, std::less<>> unhashed_;

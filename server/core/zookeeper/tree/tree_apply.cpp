@@ -18,7 +18,7 @@ tree::apply(const change& what, const apply_context& context, change_listener& l
 
 tree::outcome
 tree::apply_one(const create_node& what, const apply_context& context, change_listener& listener) {
-    const node_key key{hash_seed_, what.path};
+    const node_key key = key_of(what.path);
     if (const std::optional<loaded> existing = load(key, what.path)) {
         if (existing->node.head.czxid == context.at) {
             return change_result{what.path, existing->node.to_stat()};
@@ -26,7 +26,7 @@ tree::apply_one(const create_node& what, const apply_context& context, change_li
         return unexpected{errc::node_exists};
     }
     const bytes_view parent_path = path::parent_of(what.path);
-    const node_key parent_key{hash_seed_, parent_path};
+    const node_key parent_key = key_of(parent_path);
     const std::optional<loaded> parent = load(parent_key, parent_path);
     if (!parent) {
         return unexpected{errc::no_node};
@@ -65,9 +65,9 @@ tree::remove(bytes_view path, const apply_context& context, change_listener& lis
         return unexpected{errc::bad_arguments};
     }
     const bytes_view parent_path = path::parent_of(path);
-    const node_key parent_key{hash_seed_, parent_path};
+    const node_key parent_key = key_of(parent_path);
     const std::optional<loaded> parent = load(parent_key, parent_path);
-    const node_key key{hash_seed_, path};
+    const node_key key = key_of(path);
     const std::optional<loaded> node = load(key, path);
     if (!node) {
         const bool is_repeated = parent && parent->node.head.pzxid == context.at;
@@ -99,7 +99,7 @@ tree::remove(bytes_view path, const apply_context& context, change_listener& lis
 
 tree::outcome
 tree::apply_one(const set_data& what, const apply_context& context, change_listener& listener) {
-    const node_key key{hash_seed_, what.path};
+    const node_key key = key_of(what.path);
     const std::optional<loaded> node = load(key, what.path);
     if (!node) {
         return unexpected{errc::no_node};
@@ -123,7 +123,7 @@ tree::apply_one(const set_data& what, const apply_context& context, change_liste
 }
 
 tree::outcome tree::apply_one(const set_acl& what, const apply_context&, change_listener&) {
-    const node_key key{hash_seed_, what.path};
+    const node_key key = key_of(what.path);
     const std::optional<loaded> node = load(key, what.path);
     if (!node) {
         return unexpected{errc::no_node};
@@ -140,7 +140,7 @@ tree::outcome tree::apply_one(const checked&, const apply_context&, change_liste
 }
 
 tree::outcome tree::apply_one(const set_metadata& what, const apply_context&, change_listener&) {
-    const node_key key{hash_seed_, what.path};
+    const node_key key = key_of(what.path);
     const std::optional<loaded> node = load(key, what.path);
     if (!node) {
         return unexpected{errc::no_node};

@@ -34,7 +34,7 @@ void tree::open_new(std::uint64_t fresh_hash_seed) {
     hash_seed_ = fresh_hash_seed;
     rows_.put(rows::table::meta, hash_seed_row, rows::encode_checked(hash_seed_));
     const auto add = [this](bytes_view path, const node_head& head, bytes_view acl) {
-        insert_node(node_key{hash_seed_, path}, path, head, acl, bytes_view{});
+        insert_node(key_of(path), path, head, acl, bytes_view{});
     };
     // Nobody created these nodes, so their parents have counted no create (zookeeper-protocol 6:
     // cversion -1 and -2).
@@ -55,6 +55,9 @@ void tree::save_counters() {
     complete_digest();
     const counters_record record{node_count_, data_size_, digest_.high, digest_.low};
     rows_.put(rows::table::meta, counters_row, rows::encode_checked(record));
+    if (rows_.is_of_tenant()) {
+        rows_.put(rows::table::meta, stored_size_row, rows::encode_checked(stored_size_));
+    }
 }
 
 void tree::load_counters() {
@@ -67,6 +70,13 @@ void tree::load_counters() {
     node_count_ = record.node_count;
     data_size_ = record.data_size;
     digest_ = {record.digest_high, record.digest_low};
+    if (rows_.is_of_tenant()) {
+        stored_size_ = rows::decode_checked<std::int64_t>(
+            rows::table::meta,
+            stored_size_row,
+            rows_.get(rows::table::meta, stored_size_row).value_or("")
+        );
+    }
 }
 
 void tree::load_ephemerals() {

@@ -159,7 +159,7 @@ void tree::write_total(bytes_view prefix) {
 
 /// Neither version nor time changes, and nobody is told.
 void tree::overwrite_data(bytes_view path, bytes_view data) {
-    const node_key key{hash_seed_, path};
+    const node_key key = key_of(path);
     if (const std::optional<loaded> node = load(key, path)) {
         update_node(key, path, *node, node->node.head, node->node.acl, data);
     }

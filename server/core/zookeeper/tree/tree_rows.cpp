@@ -36,6 +36,7 @@ void tree::insert_node(
     rows_.insert(rows::table::node, key.view(), record);
     ++node_count_;
     data_size_ += size_of(path, data);
+    stored_size_ += size_of(path, record);
     index_owner(path, head);
 }
 
@@ -55,6 +56,7 @@ void tree::update_node(
     digest_ += node_digest(path, record);
     written_size_ += record.size();
     data_size_ += size_of(path, data) - size_of(path, before.node.data);
+    stored_size_ += size_of(path, record) - size_of(path, before.record);
     rows_.update(rows::table::node, key.view(), record);
 }
 
@@ -88,7 +90,7 @@ void tree::remove_from_digest(bytes_view path, const loaded& before) {
 /// All unhashed nodes are unsaved changes, so the limit on those bounds this work.
 void tree::complete_digest() const {
     for (const bytes& path : std::exchange(unhashed_, {})) {
-        digest_ += node_digest(path, load(node_key{hash_seed_, path}, path).value().record);
+        digest_ += node_digest(path, load(key_of(path), path).value().record);
     }
 }
 
@@ -101,6 +103,7 @@ void tree::erase_node(const node_key& key, bytes_view path, const loaded& before
     remove_from_digest(path, before);
     --node_count_;
     data_size_ -= size_of(path, before.node.data);
+    stored_size_ -= size_of(path, before.record);
     unindex_owner(path, before.node.head);
     rows_.erase(rows::table::node, key.view());
 }

@@ -32,7 +32,7 @@ void tree::for_each_child_after(
     }
     const path_hash prefix = node_key::children_prefix(hash_seed_, path);
     const bytes after_path = path::join(path, after);
-    const node_key last{hash_seed_, after_path};
+    const node_key last = key_of(after_path);
     const bytes_view from = after.empty() ? as_view(prefix) : last.view();
     rows_
         .scan_from(rows::table::node, as_view(prefix), from, [&](bytes_view key, bytes_view value) {
@@ -157,12 +157,12 @@ bytes tree::place_of_child(bytes_view name) const {
         return bytes{name};
     }
     const bytes path = path::join(root_path, name);
-    return bytes{node_key{hash_seed_, path}.view().substr(std::tuple_size_v<path_hash>)};
+    return bytes{key_of(path).view().substr(std::tuple_size_v<path_hash>)};
 }
 
 rows::digest tree::compute_digest() const {
     rows::digest sum;
-    const std::optional<loaded> root = load(node_key{hash_seed_, root_path}, root_path);
+    const std::optional<loaded> root = load(key_of(root_path), root_path);
     if (root) {
         sum += node_digest(root_path, root->record);
     }

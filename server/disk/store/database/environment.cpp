@@ -244,7 +244,7 @@ result<void, store_error> environment::reopen(std::size_t map_size) {
 }
 
 int environment::open_handle() {
-    constexpr MDB_dbi database_count_max = 16;
+    constexpr MDB_dbi database_count_max = rows::table_count;
     int code = mdb_env_create(&env_);
     if (code == MDB_SUCCESS) {
         code = mdb_env_set_maxdbs(env_, database_count_max);

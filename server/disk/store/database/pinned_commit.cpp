@@ -25,7 +25,7 @@ std::optional<stored_row> pinned_commit::find(
     rows::table in, bytes_view key, rows::value_part wanted, row_place guess
 ) const {
     table_cursor rows = cursor(in);
-    const bool is_change = in == rows::table::kv_event;
+    const bool is_change = rows::holds_history(in);
     if (!rows.find_near(is_change && guess.page == 0 ? last_change_ : guess, key) &&
         !rows.find(key)) {
         return std::nullopt;

@@ -23,7 +23,7 @@ inline constexpr std::size_t run_block_entry_count_max = 256;
 inline constexpr std::size_t run_row_size_max = 1340;
 
 [[nodiscard]] constexpr bool may_be_in_runs(rows::table in) {
-    return in == rows::table::node || in == rows::table::kv_key;
+    return rows::holds_values(in);
 }
 
 /// True for the rows that this file describes. Nothing outside the store sees them.

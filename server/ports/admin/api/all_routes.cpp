@@ -36,7 +36,7 @@ void add_access_route(route_table& to, const route_context& context, const acces
         }
         context.core.ask_at_once(
             [by = asked.by](const server_view& view, replica::instant) {
-                return may_change_keys(view.server().protections(), by);
+                return may_change_keys(view.protections(), by);
             },
             [tell, asked](bool are_keys_open) { tell(asked, are_keys_open); }
         );
@@ -133,6 +133,7 @@ void add_routes_of_both_protocols(route_table& to, const route_parts& parts) {
     add_history_route(to, parts.context);
     add_write_routes(to, parts.clients);
     add_operator_routes(to, parts.context, parts.clients);
+    add_tenant_routes(to, parts.context);
     add_watch_routes(to, parts.watches);
     add_key_write_routes(to, parts.calls, parts.value_size_max);
     add_key_export_route(to, parts.calls);

@@ -19,14 +19,15 @@ enum class backup_content {
 counts_as_backup(const core::server& of, backup_content content, bool is_current) {
     const replica::service& znodes = of.zookeeper();
     const kv::state& keys = of.etcd().keys();
+    const bool has_tenants = !of.tenants().listed().all().empty();
     switch (content) {
     case backup_content::everything:
         return is_current;
     case backup_content::znodes:
-        return is_current && keys.key_count() == 0 && keys.access().users().empty() &&
-               keys.access().roles().empty();
+        return is_current && !has_tenants && keys.key_count() == 0 &&
+               keys.access().users().empty() && keys.access().roles().empty();
     case backup_content::keys:
-        return is_current && !znodes.has_client_data();
+        return is_current && !has_tenants && !znodes.has_client_data();
     case backup_content::transactions:
         break;
     }

@@ -52,6 +52,7 @@ struct permission_facts {
     bytes cluster;         ///< the id of the ensemble, hexadecimal
     replica::time_point now{};
     bool counts = false; ///< see `counts_as_backup`
+    bool may_have_tenants = false;
 };
 
 bytes text_of(const std::optional<cluster_id>& of) {
@@ -92,11 +93,20 @@ public:
                     view.server().etcd().keys().is_active(),
                     text_of(view.server().cluster()),
                     now.monotonic,
-                    counts_as_backup(view.server(), content, has_leader)};
+                    counts_as_backup(view.server(), content, has_leader),
+                    by.is == role::operator_ ||
+                        view.server().tenants().listed().newest() == tenant_id{}};
             },
             [self = shared_from_this(), format, then](const permission_facts& facts) {
                 if (format == backup_format::conclave && !facts.may_have_keys) {
                     return self->asked_.exchange->respond(refusal_of_keys());
+                }
+                if (format == backup_format::conclave && !facts.may_have_tenants) {
+                    return self->asked_.exchange->respond(problem(
+                        403,
+                        "permission denied: a backup contains all tenants, so it requires the "
+                        "token from admin.tokenFile"
+                    ));
                 }
                 if (facts.is_allowed && facts.is_new) {
                     return self->asked_.exchange->respond(refusal_without_data(facts.is_witness));

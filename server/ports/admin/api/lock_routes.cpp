@@ -27,8 +27,8 @@ struct lock_search {
 
     bool step(server_view& view, replica::instant) {
         constexpr std::size_t slice = 512;
-        const auto& all = view.server().zookeeper().nodes().ephemerals();
-        visible_names names{view.server(), by};
+        const auto& all = view.zookeeper().nodes().ephemerals();
+        visible_names names{view, by};
         std::size_t count = 0;
         auto owner = last ? all.lower_bound(last->first) : all.begin();
         for (; owner != all.end(); ++owner) {
@@ -84,7 +84,7 @@ lock_page with_holders(
     for (lock_page::row& each : page.rows) {
         each.place = view.place_of(each.found.session, now);
         const bytes holder = (each.path == "/" ? bytes{} : each.path) + "/" + each.found.holder;
-        if (const auto node = zookeeper::read_node(view.server().zookeeper().nodes(), by, holder)) {
+        if (const auto node = zookeeper::read_node(view.zookeeper().nodes(), by, holder)) {
             each.identifier = identifier_in(node->data);
         }
     }
@@ -268,7 +268,7 @@ void why_lock(const route_context& context, const routed_request& asked) {
         std::move(reading),
         [by = zookeeper::node_reader{asked.by.who, context.access}](
             zookeeper::children_reading& state, server_view& view, replica::instant
-        ) { return state.step(view.server().zookeeper().nodes(), by, slice); },
+        ) { return state.step(view.zookeeper().nodes(), by, slice); },
         [&context, asked](zookeeper::children_reading& read) {
             if (read.failed != errc::ok) {
                 return respond_error(asked, read.failed, read.path);

@@ -48,7 +48,7 @@ void get_node(const route_context& context, const routed_request& asked) {
     const bool is_raw = asked.asked().has_flag("raw");
     context.core.ask(
         [path = *path, by = reader_of(context, asked)](server_view& view, replica::instant) {
-            const tree::tree& nodes = view.server().zookeeper().nodes();
+            const tree::tree& nodes = view.zookeeper().nodes();
             return node_facts{zookeeper::read_node(nodes, by, path), quota_over(nodes, path)};
         },
         [asked, path = *path, is_raw](const node_facts& facts) {
@@ -95,7 +95,7 @@ void get_children(const route_context& context, const routed_request& asked) {
         std::move(reading),
         [by = reader_of(context, asked)](
             zookeeper::children_reading& state, server_view& view, replica::instant
-        ) { return state.step(view.server().zookeeper().nodes(), by, slice); },
+        ) { return state.step(view.zookeeper().nodes(), by, slice); },
         [asked](const zookeeper::children_reading& read) {
             if (read.failed != errc::ok) {
                 return respond_error(asked, read.failed, read.path);
@@ -112,7 +112,7 @@ void get_acl(const route_context& context, const routed_request& asked) {
     }
     context.core.ask(
         [path = *path, by = reader_of(context, asked)](server_view& view, replica::instant) {
-            return zookeeper::read_acl(view.server().zookeeper().nodes(), by, path);
+            return zookeeper::read_acl(view.zookeeper().nodes(), by, path);
         },
         [asked, path = *path](const result<zookeeper::acl_copy>& read) {
             if (!read) {

@@ -48,7 +48,7 @@ void end_session(const route_context& context, const routed_request& asked) {
     context.core.command(
         [id = *id](server_view& view, replica::instant now) {
             const replica::ensemble_status known = view.server().current_ensemble_status();
-            const bool exists = view.server().zookeeper().sessions().find(id) != nullptr;
+            const bool exists = view.zookeeper().sessions().find(id) != nullptr;
             return outcome{view.end_session(id, now), exists, known.self, known.leader};
         },
         [asked, &context](const outcome& told) {

@@ -1,5 +1,6 @@
 /// /metrics, and of /v1: status, ensemble, configuration, log level.
 #include "server/ports/admin/metrics/prometheus.hpp"
+#include "server/ports/admin/metrics/tenant_metrics.hpp"
 #include "server/ports/admin/routing/api_json.hpp"
 #include "server/ports/admin/routing/route_context.hpp"
 
@@ -61,7 +62,7 @@ json configuration_json(const route_context& context) {
 ensemble_view ensemble_for(const caller& by, server_view& view, replica::instant now) {
     ensemble_view seen = view.ensemble_now(now);
     for (member_condition& each : seen.members) {
-        if (!each.name.empty() && !may_see_keys(view.server().protections(), by)) {
+        if (!each.name.empty() && !may_see_keys(view.protections(), by)) {
             each.name.clear();
         }
     }
@@ -76,7 +77,10 @@ void add_metrics_route(route_table& to, const route_context& context) {
                     [by = asked.by](server_view& view, replica::instant now) {
                         measured_facts measured = view.measured_now(by, now);
                         measured.load = view.load_now(by, now);
-                        measured.registered_metrics = view.registered_metrics(false, now);
+                        prometheus::exposition of_tenants;
+                        add_tenant_metrics(of_tenants, view.tenant_usage());
+                        measured.registered_metrics =
+                            view.registered_metrics(false, now) + of_tenants.take();
                         return measured;
                     },
                     [asked](const measured_facts& measured) {

@@ -13,7 +13,7 @@ constexpr std::int64_t recent_ms = 60'000;
 /// Many clients behind one address meet its limit long before the server is full.
 void find_fullest_address(const server_view& view, session_conditions& into) {
     std::unordered_map<std::string_view, std::uint64_t> counts;
-    view.server().zookeeper().for_each_connection([&](const zookeeper::connection& each) {
+    view.zookeeper().for_each_connection([&](const zookeeper::connection& each) {
         const std::uint64_t count = ++counts[each.peer.ip];
         if (count > into.connection_count_of_address) {
             into.connection_count_of_address = count;
@@ -30,12 +30,12 @@ conditions_now(const server_view& view, const health_settings& configured, repli
     const core::status status = server.current_status(at);
     session_conditions now;
     now.connection_count = static_cast<std::uint64_t>(status.connection_count);
-    now.is_read_only = server.zookeeper().is_read_only();
+    now.is_read_only = view.zookeeper().is_read_only();
     now.leader_serves_nobody = server.is_leading() &&
                                !replica::sends_clients_away(server.current_availability()) &&
-                               !server.zookeeper().serves_clients();
+                               !view.zookeeper().serves_clients();
     now.throttled_count =
-        static_cast<std::uint64_t>(server.zookeeper().statistics().connections_throttled);
+        static_cast<std::uint64_t>(view.zookeeper().statistics().connections_throttled);
     now.handshake_refused_count = view.network_now().handshakes_refused;
     if (configured.connection_count_max_per_address != 0) {
         find_fullest_address(view, now);

@@ -207,7 +207,7 @@ bool placed_sessions::step(server_view& view, replica::instant now) {
             if (std::optional<client_place> place = view.place_of(id, now)) {
                 all.places.emplace(id, *std::move(place));
             }
-            all.ephemeral_counts[id] = view.server().zookeeper().nodes().ephemerals_of(id).size();
+            all.ephemeral_counts[id] = view.zookeeper().nodes().ephemerals_of(id).size();
         }
         return false;
     }

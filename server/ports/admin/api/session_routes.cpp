@@ -101,7 +101,7 @@ void session_detail::begin(server_view& view, replica::instant now) {
     has_begun = true;
     now_wall_ms = now.wall_ms;
     now_ms = now.monotonic / std::chrono::milliseconds{1};
-    const session::session_state* const state = view.server().zookeeper().sessions().find(id);
+    const session::session_state* const state = view.zookeeper().sessions().find(id);
     if (state == nullptr) {
         return;
     }
@@ -112,16 +112,16 @@ void session_detail::begin(server_view& view, replica::instant now) {
         now.wall_ms + (state->deadline - now.monotonic) / std::chrono::milliseconds{1}};
     place = view.place_of(id, now);
     knows_deadline = view.server().is_leading();
-    const std::set<bytes>& owned = view.server().zookeeper().nodes().ephemerals_of(id);
+    const std::set<bytes>& owned = view.zookeeper().nodes().ephemerals_of(id);
     ephemeral_count = owned.size();
-    visible_names names{view.server(), by};
+    visible_names names{view, by};
     for (const bytes& path : owned) {
         if (ephemerals.size() == owned_count_max) {
             break;
         }
         ephemerals.push_back(names.part_of(path));
     }
-    if (const zookeeper::connection* const known = view.server().zookeeper().connection_of(id)) {
+    if (const zookeeper::connection* const known = view.zookeeper().connection_of(id)) {
         connection = view.facts_of(*known);
     }
 }
@@ -133,7 +133,7 @@ void session_detail::add_watch(server_view& view, bytes_view path, visible_names
           {selection::child, "child"},
           {selection::persistent, "persistent"},
           {selection::recursive, "persistent_recursive"}}) {
-        if (view.server().zookeeper().watches().contains(connection->id, path, kind)) {
+        if (view.zookeeper().watches().contains(connection->id, path, kind)) {
             watches.emplace_back(names.part_of(path), name);
         }
     }
@@ -147,13 +147,13 @@ bool session_detail::step(server_view& view, replica::instant now) {
     if (!connection) {
         return true;
     }
-    visible_names names{view.server(), by};
+    visible_names names{view, by};
     const auto visit = [&](bytes_view path, session::watcher_id watcher) {
         if (watcher == connection->id && watches.size() < owned_count_max) {
             add_watch(view, path, names);
         }
     };
-    position = view.server().zookeeper().watches().visit_some(position, slice, visit);
+    position = view.zookeeper().watches().visit_some(position, slice, visit);
     return position == 0;
 }
 

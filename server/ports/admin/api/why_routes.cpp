@@ -104,9 +104,9 @@ json ended_json(const session_ending& ended) {
 /// Returns the newest first.
 std::vector<session_ending>
 ended_sessions(const caller& by, server_view& view, replica::instant now) {
-    visible_names names{view.server(), by};
+    visible_names names{view, by};
     std::vector<session_ending> all;
-    for (const zookeeper::ended_session& each : view.server().zookeeper().observed().ended()) {
+    for (const zookeeper::ended_session& each : view.zookeeper().observed().ended()) {
         const client_place* const reported = view.others().last_place_of(each.id);
         const std::chrono::milliseconds absence{now.wall_ms - each.disconnected_wall_ms};
         const bool was_here_at_end = !each.peer.empty() && each.disconnected_wall_ms == 0;
@@ -157,7 +157,7 @@ void why_session(const route_context& context, const routed_request& asked) {
     }
     context.core.ask(
         [id = *id, by = asked.by](server_view& view, replica::instant now) {
-            session_fate fate{view.server().zookeeper().sessions().find(id) != nullptr, {}};
+            session_fate fate{view.zookeeper().sessions().find(id) != nullptr, {}};
             const auto ended = ended_sessions(by, view, now);
             const auto found = std::ranges::find(ended, id, &zookeeper::ended_session::id);
             if (found != ended.end()) {
@@ -215,8 +215,8 @@ struct slow_facts {
 };
 
 slow_facts slow_facts_for(const caller& by, server_view& view, replica::instant now) {
-    const zookeeper::observations& seen = view.server().zookeeper().observed();
-    visible_names names{view.server(), by};
+    const zookeeper::observations& seen = view.zookeeper().observed();
+    visible_names names{view, by};
     slow_facts made{
         {seen.slow().rbegin(), seen.slow().rend()},
         seen.slow_threshold(),
@@ -360,8 +360,7 @@ void get_top(const route_context& context, const routed_request& asked) {
     context.core.ask(
         [by = asked.by](server_view& view, replica::instant) {
             return std::pair{
-                view.talk_now(by),
-                call_report{view.calls(), may_see_keys(view.server().protections(), by)}};
+                view.talk_now(by), call_report{view.calls(), may_see_keys(view.protections(), by)}};
         },
         [&context, asked](const std::pair<talk_facts, call_report>& facts) {
             json top = talk_json(facts.first);

@@ -182,7 +182,7 @@ function show() {
   generation++;
   const [, name, rest] = location.hash.match(/^#\/([a-z]*)(.*)$/) || [null, 'overview', ''];
   const views = {overview, keys, changes, leases, watchers, locks, traffic, slow, why, ensemble,
-    ...isOnlyEtcd ? {locks: onlyKeyLocks} : {tree, live, sessions, configuration}};
+    ...isOnlyEtcd ? {locks: onlyKeyLocks} : {tree, live, sessions, tenants, configuration}};
   const view = views[name] || overview;
   for (const link of document.querySelectorAll('nav a')) {
     const here = link.getAttribute('href').startsWith('#/' + (view === overview ? 'overview' : [changes, leases, watchers].includes(view) ? 'keys' : name));

@@ -74,6 +74,16 @@ template <>
 bytes answer_to<"admn">(const word_request& asked) {
     const auto& address = asked.view.settings().admin_address;
     const auto& etcd = asked.view.settings().etcd_addresses;
+    if (const bytes_view tenant = asked.view.tenant(); !tenant.empty()) {
+        const auto& own = asked.view.settings().etcd_addresses_of_tenant;
+        return fmt::format(
+            "Server: {}\nAdmin: {}\n{}Tenant: {}\n",
+            asked.view.settings().configured.server_id,
+            address ? address() : "none",
+            own && !own(tenant).empty() ? "Etcd: " + own(tenant) + "\n" : "",
+            tenant
+        );
+    }
     const ensemble_view seen = asked.view.ensemble_now(asked.now);
     const bytes& members = seen.known.declared.sentence;
     const bool has_started = !seen.known.members.empty();
@@ -145,10 +155,9 @@ bytes answer_to<"hash">(const word_request& asked) {
 
 template <>
 bytes answer_to<"isro">(const word_request& asked) {
-    const core::server& server = asked.view.server();
-    return server.zookeeper().is_read_only()     ? "ro"
-           : server.zookeeper().serves_clients() ? "rw"
-                                                 : "null";
+    return asked.view.zookeeper().is_read_only()     ? "ro"
+           : asked.view.zookeeper().serves_clients() ? "rw"
+                                                     : "null";
 }
 
 template <>
@@ -231,22 +240,24 @@ bool four_letter_words::is_listing(bytes_view text) const {
     return begin_listing(text) != nullptr && is_allowed(text) && view_.serves();
 }
 
-std::optional<bytes>
-four_letter_words::answer(bytes_view text, bytes_view argument, replica::instant now) {
+std::optional<bytes> four_letter_words::answer(
+    bytes_view text, bytes_view argument, replica::instant now, bytes_view tenant
+) {
     const four_letter_word* const word = find_word(text);
-    if (word == nullptr) {
+    std::optional<server_view> view = view_.of_tenant(tenant);
+    if (word == nullptr || !view) {
         return std::nullopt;
     }
     if (!is_allowed(text)) {
         return fmt::format("{} is not executed because it is not in the whitelist.\n", text);
     }
-    if (!view_.serves() && !word->is_answered_always) {
+    if (!view->serves() && !word->is_answered_always) {
         const bytes known = "This ZooKeeper instance is not currently serving requests\n";
         return view_.server().is_witness() ? fmt::format("{}Witness: {}\n", known, witness_text)
                                            : known;
     }
     const auto row = static_cast<std::size_t>(word - std::begin(all_four_letter_words));
-    return answers[row]({view_, argument, now});
+    return answers[row]({*view, argument, now});
 }
 
 } // namespace conclave::admin

@@ -22,7 +22,7 @@ public:
     /// @return  nothing if the connection is to be closed without a byte. `text` must be a word
     /// (`word_argument_size`).
     [[nodiscard]] std::optional<bytes>
-    answer(bytes_view text, bytes_view argument, replica::instant now);
+    answer(bytes_view text, bytes_view argument, replica::instant now, bytes_view tenant = {});
 
     /// True if `answer` would make a whole `word_listing` at once.
     [[nodiscard]] bool is_listing(bytes_view text) const;

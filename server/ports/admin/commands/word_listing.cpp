@@ -21,7 +21,7 @@ public:
 
     bool step(server_view& view, replica::instant now) override {
         constexpr std::size_t count_at_once = 256;
-        const zookeeper::service& served = view.server().zookeeper();
+        const zookeeper::service& served = view.zookeeper();
         if (next_ == 0) {
             ids_ = served.connection_ids();
         }
@@ -86,7 +86,7 @@ public:
         if (!has_sessions_ || !ephemerals_.step(view, now)) {
             return false;
         }
-        view.server().zookeeper().for_each_connection([&](const zookeeper::connection& each) {
+        view.zookeeper().for_each_connection([&](const zookeeper::connection& each) {
             connections_.push_back({view.expiry_wall_ms(each, now), each.peer, each.session});
         });
         now_ = now;

@@ -158,11 +158,12 @@ void call_observer::measure(
         slow_log_.line(
             rate_limited_log::time_point{now.monotonic},
             log_level::warning,
-            "slow request stats method={} key={} peer={} total_ms={:.1f}",
+            "slow request stats method={} key={} peer={} total_ms={:.1f}{}",
             kv::describe(which.what).name(),
             text::printable(which.key),
             which.client.address,
-            std::chrono::duration<double, std::milli>(took).count()
+            std::chrono::duration<double, std::milli>(took).count(),
+            tenant_.empty() ? "" : " tenant=" + tenant_
         );
         slow_.push_back({now.wall_ms, which.what, which.key, which.client.address, took, end});
         if (slow_.size() > slow_kept) {
@@ -174,6 +175,7 @@ void call_observer::measure(
 void call_observer::audit(const open_call& which, const kv::call_output& last) const {
     replica::audit_event event;
     event.who = {{"ip", bytes{ip_in(which.client.address)}}, {"etcd", which.client.user}};
+    event.tenant = tenant_;
     event.succeeded = last.end == kv::error::none;
     event.is_outcome_known = !leaves_outcome_open(last.end);
     const auto answer = event.succeeded ? std::optional<bytes_view>{last.message} : std::nullopt;

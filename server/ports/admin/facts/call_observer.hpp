@@ -45,8 +45,11 @@ public:
     using user_finder = std::function<bytes(const kv::call&)>;
     using audit_sink = std::function<void(std::vector<replica::audit_event>)>;
 
-    call_observer(std::chrono::milliseconds slow_threshold, user_finder user_of)
-        : slow_threshold_(slow_threshold), user_of_(std::move(user_of)) {}
+    /// `tenant`: the one whose calls it sees; empty: `default`.
+    call_observer(std::chrono::milliseconds slow_threshold, user_finder user_of, bytes tenant = {})
+        : slow_threshold_(slow_threshold)
+        , user_of_(std::move(user_of))
+        , tenant_(std::move(tenant)) {}
 
     void set_audit(audit_sink to) { audit_ = std::move(to); }
 
@@ -98,6 +101,7 @@ private:
 
     std::chrono::milliseconds slow_threshold_;
     user_finder user_of_;
+    bytes tenant_;
     audit_sink audit_;
     call_table open_;
     std::vector<call_table::node_type> spare_; ///< so that a call usually allocates nothing

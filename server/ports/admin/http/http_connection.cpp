@@ -168,6 +168,11 @@ bool http_connection::admit() {
     const request_head& head = http_.head();
     request_ = {
         head.method, {}, {}, head.fields, {}, request_.peer_ip, door_.index, door_.is_local};
+    if (const tls::session* const own = stream_.tls_session();
+        own != nullptr && !own->peer_tenant().empty()) {
+        request_.certified_tenant = own->peer_tenant();
+        request_.certified_subject = own->peer_subject().value();
+    }
     http_service::admission admitted;
     const bool has_run = contain("admitting an admin request", [&] {
         const auto parsed = parse_target(head.target, request_);

@@ -26,6 +26,9 @@ struct http_request {
     bytes peer_ip;         ///< as text
     std::size_t door = 0;  ///< which of the listeners it came through
     bool is_local = false; ///< that listener is on a loopback address
+    /// Of the client's certificate, if that is trusted and selects a tenant other than `default`.
+    bytes certified_tenant{};
+    bytes certified_subject{};
 
     /// The first field of that name (lower case); empty if there is none.
     [[nodiscard]] bytes_view field(bytes_view name) const {

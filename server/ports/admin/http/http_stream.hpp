@@ -43,6 +43,9 @@ public:
     /// The address of the client; unspecified if the connection had broken when it was accepted.
     [[nodiscard]] const asio::ip::address& peer() const { return peer_; }
 
+    /// Null without TLS.
+    [[nodiscard]] const tls::session* tls_session() const { return tls_ ? &*tls_ : nullptr; }
+
     /// The next step of its handshake waits for the server, not for the client.
     [[nodiscard]] bool awaits_turn() const { return !turn_.waiting.expired(); }
 

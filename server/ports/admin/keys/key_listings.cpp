@@ -32,7 +32,7 @@ public:
         const std::size_t end = row_count_ + rows_per_slice;
         for (; next_ && !is_full() && row_count_ < end; row_count_ += rows_per_seek) {
             const bytes from = *std::exchange(next_, std::nullopt);
-            kv::inspection{view.server().etcd().keys()}.for_each_key(
+            kv::inspection{view.etcd().keys()}.for_each_key(
                 from,
                 [&](bytes_view key, const std::optional<kv::key_value>& found) {
                     if (!key.starts_with(asked_.subject)) {
@@ -106,7 +106,7 @@ public:
     bool step(const server_view& view, replica::instant /*now*/) override {
         const std::size_t end = row_count_ + rows_per_slice;
         const bytes from = std::exchange(next_, std::nullopt).value();
-        kv::inspection{view.server().etcd().keys()}.for_each_size(
+        kv::inspection{view.etcd().keys()}.for_each_size(
             from,
             [&](bytes_view key, std::optional<std::size_t> value_size) {
                 if (!key.starts_with(prefix_)) {
@@ -150,7 +150,7 @@ public:
     explicit history_listing(key_query asked) : asked_(std::move(asked)) {}
 
     bool step(const server_view& view, replica::instant /*now*/) override {
-        const kv::state& keys = view.server().etcd().keys();
+        const kv::state& keys = view.etcd().keys();
         const auto found = kv::inspection{keys}.change_before(asked_.subject, asked_.before);
         compacted_ = keys.compacted();
         has_more_ = found.has_value();

@@ -77,7 +77,7 @@ struct guarded_question {
     bool is_refused = false;
 
     bool step(server_view& view, replica::instant now) {
-        is_refused = !may_see_keys(view.server().protections(), by);
+        is_refused = !may_see_keys(view.protections(), by);
         return is_refused || question->step(view, now);
     }
 };

@@ -51,7 +51,7 @@ public:
     bool step(const server_view& view, replica::instant now) override {
         constexpr std::size_t keys_per_lease = 3;
         constexpr std::size_t leases_per_slice = 20;
-        const kv::lease_table& table = kv::inspection{view.server().etcd().keys()}.leases();
+        const kv::lease_table& table = kv::inspection{view.etcd().keys()}.leases();
         for (std::size_t count = 0; count < leases_per_slice; ++count) {
             const std::optional<kv::lease_id> found = table.next_after(asked_.lease);
             has_more_ = found.has_value();
@@ -92,7 +92,7 @@ public:
     bool step(const server_view& view, replica::instant now) override {
         page_.lease = facts_of_lease(view, asked_.lease, now);
         page_.fill(
-            kv::inspection{view.server().etcd().keys()}.leases(),
+            kv::inspection{view.etcd().keys()}.leases(),
             std::min(asked_.count_max, page_.keys.size() + rows_per_slice)
         );
         return !page_.next || page_.keys.size() == asked_.count_max || page_.size > page_size_max;
@@ -114,7 +114,7 @@ public:
     explicit expired_lease_listing(key_query asked) : asked_(std::move(asked)) {}
 
     bool step(const server_view& view, replica::instant now) override {
-        const etcd::expired_leases& seen = view.server().etcd().expired();
+        const etcd::expired_leases& seen = view.etcd().expired();
         const auto& kept = seen.newest();
         for (auto each = kept.rbegin(); each != kept.rend() && leases_.size() < asked_.count_max;
              ++each) {

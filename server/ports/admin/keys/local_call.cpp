@@ -80,8 +80,8 @@ void local_call::begin(kv::method what, bytes request) {
         [port = all_.port, number = number_, by = asked_.by, is_write, made = std::move(made)](
             const server_view& view, replica::instant
         ) mutable {
-            const bool is_permitted = is_write ? may_change_keys(view.server().protections(), by)
-                                               : may_see_keys(view.server().protections(), by);
+            const bool is_permitted = is_write ? may_change_keys(view.protections(), by)
+                                               : may_see_keys(view.protections(), by);
             if (is_permitted) {
                 port->begin(number, std::move(made));
             }

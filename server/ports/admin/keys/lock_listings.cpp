@@ -56,7 +56,7 @@ struct key_queue {
             return 1;
         }
         const bytes_view value =
-            kv::inspection{view.server().etcd().keys()}.find(found.key).value_or(found).value;
+            kv::inspection{view.etcd().keys()}.find(found.key).value_or(found).value;
         oldest.insert(
             place,
             {bytes{found.key.substr(0, contender_text_max)},
@@ -76,7 +76,7 @@ public:
 
     bool step(const server_view& view, replica::instant now) override {
         constexpr std::size_t rows_per_lease = 4;
-        const kv::inspection keys{view.server().etcd().keys()};
+        const kv::inspection keys{view.etcd().keys()};
         for (const std::size_t end = row_count_ + rows_per_slice; row_count_ < end;
              row_count_ += rows_per_lease) {
             if (!next_) {
@@ -117,7 +117,7 @@ public:
 
 private:
     void add(bytes_view key, const server_view& view, replica::instant now) {
-        if (const auto found = kv::inspection{view.server().etcd().keys()}.find(key)) {
+        if (const auto found = kv::inspection{view.etcd().keys()}.find(key)) {
             row_count_ += queues_[bytes{key.substr(0, key.rfind('/'))}].add(*found, 1, view, now);
         }
         if (queues_.size() > asked_.count_max) {
@@ -145,7 +145,7 @@ public:
         const bytes prefix = asked_.subject + '/';
         const bytes from = *std::exchange(next_, std::nullopt);
         const std::size_t end = row_count_ + rows_per_slice;
-        kv::inspection{view.server().etcd().keys()}.for_each_key(
+        kv::inspection{view.etcd().keys()}.for_each_key(
             from,
             [&](bytes_view key, const std::optional<kv::key_value>& found) {
                 if (!key.starts_with(prefix)) {

@@ -19,7 +19,7 @@ public:
 
     bool step(const server_view& view, replica::instant /*now*/) override {
         const auto& streams = view.calls().watch_streams();
-        const kv::watch_streams& all = view.server().etcd().key_watches();
+        const kv::watch_streams& all = view.etcd().key_watches();
         const std::size_t end = row_count_ + rows_per_slice;
         for (auto each = streams.lower_bound(stream_); each != streams.end();
              ++each, ++row_count_) {

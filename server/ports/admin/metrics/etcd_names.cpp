@@ -5,6 +5,7 @@
 #include "server/ports/admin/metrics/health_metrics.hpp"
 #include "server/ports/admin/metrics/process_info.hpp"
 #include "server/ports/admin/metrics/scrub_metrics.hpp"
+#include "server/ports/admin/view/server_view.hpp"
 
 #include <fmt/format.h>
 
@@ -238,7 +239,8 @@ void add_etcd_disk_times(exposition& to, const std::vector<summary>& summaries) 
     );
 }
 
-void add_etcd_names(exposition& to, const measured_facts& from, const core::server& server) {
+void add_etcd_names(exposition& to, const measured_facts& from, const server_view& view) {
+    const core::server& server = view.server();
     const bytes id = member_label(server, from.ensemble.self);
     const std::vector<labelled_peer> peers = peers_of(from, server);
     to.label("etcd_server_id", "Id of the server among the members", {"server_id", id});
@@ -247,7 +249,7 @@ void add_etcd_names(exposition& to, const measured_facts& from, const core::serv
     add_peer_links(to, peers, id);
     add_round_trips(to, peers);
     if (!from.is_witness) { // its tables are empty, but the data is not
-        add_keys(to, from, server.etcd().key_watches());
+        add_keys(to, from, view.etcd().key_watches());
     }
     add_health_metrics(to, from.health);
     add_scrub_metrics(to, from);

@@ -7,12 +7,14 @@
 
 namespace conclave::admin {
 
+class server_view;
+
 /// A part of `add_etcd_names`. etcd's buckets reach from 1 ms to 8 s.
 void add_etcd_disk_times(prometheus::exposition& to, const std::vector<summary>& summaries);
 
 /// Core thread only.
 void add_etcd_names(
-    prometheus::exposition& to, const measured_facts& from, const core::server& server
+    prometheus::exposition& to, const measured_facts& from, const server_view& view
 );
 
 } // namespace conclave::admin

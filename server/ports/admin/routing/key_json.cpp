@@ -17,8 +17,8 @@ lease_facts facts_of_lease(const server_view& view, kv::lease_id id, replica::in
     const core::server& server = view.server();
     lease_facts facts;
     facts.id = id;
-    facts.ttl_s = server.etcd().keys().find_lease(id).value_or(kv::granted_lease{}).ttl;
-    if (const auto* const state = server.is_leading() ? server.etcd().leases().find(id) : nullptr) {
+    facts.ttl_s = view.etcd().keys().find_lease(id).value_or(kv::granted_lease{}).ttl;
+    if (const auto* const state = server.is_leading() ? view.etcd().leases().find(id) : nullptr) {
         facts.expires_in_ms =
             replica::between(now.monotonic, state->deadline) / std::chrono::milliseconds{1};
     }

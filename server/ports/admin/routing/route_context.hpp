@@ -95,6 +95,7 @@ void add_why_routes(route_table& to, const route_context& context);
 void add_lock_routes(route_table& to, const route_context& context);
 void add_key_routes(route_table& to, const route_context& context);
 void add_history_route(route_table& to, const route_context& context);
+void add_tenant_routes(route_table& to, const route_context& context);
 void add_asset_routes(route_table& to, const access::policy& policy);
 
 class local_clients;

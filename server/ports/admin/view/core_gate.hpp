@@ -35,6 +35,20 @@ public:
     )
         : to_core_(std::move(to_core)), to_admin_(std::move(to_admin)) {}
 
+    /// A gate whose questions get the view of one tenant. If the tenant is deleted, all that waits
+    /// here is forgotten. `whole` must outlive this, and this must outlive the core's questions.
+    core_gate(core_gate& whole, const bytes& tenant) : to_admin_(whole.to_admin_) {
+        to_core_ = [this, &whole, tenant](const question& asked) {
+            const auto run = [this, tenant, asked, to_admin = to_admin_](
+                                 server_view& view, replica::instant now
+                             ) {
+                std::optional<server_view> own = view.of_tenant(tenant);
+                own ? asked(*own, now) : to_admin([this] { clear(); });
+            };
+            whole.to_core_({run, asked.needs_whole_state});
+        };
+    }
+
     core_gate(const core_gate&) = delete;
     core_gate& operator=(const core_gate&) = delete;
 

@@ -11,11 +11,10 @@ constexpr std::size_t listed_at_once = 256;
 
 bool connection_listing::step(server_view& view, replica::instant) {
     if (!ids) {
-        ids = view.server().zookeeper().connection_ids();
+        ids = view.zookeeper().connection_ids();
     }
     for (std::size_t count = 0; count < listed_at_once && next < ids->size(); ++count, ++next) {
-        if (const zookeeper::connection* each =
-                view.server().zookeeper().find_connection((*ids)[next])) {
+        if (const zookeeper::connection* each = view.zookeeper().find_connection((*ids)[next])) {
             found.push_back(view.facts_of(*each));
         }
     }
@@ -27,7 +26,7 @@ bool session_listing::step(server_view& view, replica::instant now) {
     if (!is_serving) {
         return true;
     }
-    const session::session_table& sessions = view.server().zookeeper().sessions();
+    const session::session_table& sessions = view.zookeeper().sessions();
     const auto& buckets = sessions.buckets();
     const std::size_t end = found.size() + listed_at_once;
     auto bucket = found.empty() ? buckets.begin() : buckets.lower_bound(found.back().deadline);
@@ -51,13 +50,12 @@ bool session_listing::step(server_view& view, replica::instant now) {
 }
 
 bool ephemeral_listing::step(server_view& view, replica::instant) {
-    const auto& all = view.server().zookeeper().nodes().ephemerals();
+    const auto& all = view.zookeeper().nodes().ephemerals();
     if (found.empty()) { // growing would move all rows at once
-        found.reserve(static_cast<std::size_t>(view.server().zookeeper().nodes().ephemeral_count())
-        );
+        found.reserve(static_cast<std::size_t>(view.zookeeper().nodes().ephemeral_count()));
     }
     const std::size_t end = found.size() + listed_at_once;
-    visible_names names{view.server(), by};
+    visible_names names{view, by};
     auto owner = found.empty() ? all.begin() : all.lower_bound(found.back().first);
     for (; owner != all.end(); ++owner) {
         const auto& paths = owner->second;
@@ -81,19 +79,18 @@ bool watch_listing::step(server_view& view, replica::instant) {
         return true;
     }
     if (position == 0) { // growing would move all rows at once
-        found.reserve(view.server().zookeeper().watches().watch_count());
+        found.reserve(view.zookeeper().watches().watch_count());
     }
-    visible_names names{view.server(), by};
+    visible_names names{view, by};
     const auto visit = [&](bytes_view path, session::watcher_id watcher) {
         if (view.tells_of(path, watcher)) {
-            const zookeeper::connection* const owner =
-                view.server().zookeeper().find_connection(watcher);
+            const zookeeper::connection* const owner = view.zookeeper().find_connection(watcher);
             found.emplace_back(
                 names.part_of(path), owner == nullptr ? session_id{} : owner->session
             );
         }
     };
-    position = view.server().zookeeper().watches().visit_some(position, listed_at_once, visit);
+    position = view.zookeeper().watches().visit_some(position, listed_at_once, visit);
     return position == 0;
 }
 

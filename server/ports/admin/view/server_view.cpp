@@ -29,37 +29,91 @@ void follow_own_line(membership_facts& member, std::uint32_t id) {
 } // namespace
 
 server_view::server_view(core::server& server, view_settings configured)
-    : replica_(server)
-    , settings_(std::move(configured))
-    , watch_(replica_, settings_.links, settings_.scrub, settings_.version)
-    , calls_(server.zookeeper().observed().slow_threshold(), [&server](const kv::call& of) {
-        return server.etcd().user_of(of);
-    }) {}
+    : replica_(server), shared_(std::make_shared<shared_parts>(std::move(configured), server)) {}
+
+std::optional<server_view> server_view::of_tenant(bytes_view name) const {
+    server_view other = *this;
+    other.tenant_ = name.empty() ? nullptr : replica_.tenants().wake(name);
+    return name.empty() || other.tenant_ != nullptr ? std::optional{other} : std::nullopt;
+}
+
+std::vector<tenants::usage> server_view::tenant_usage() const {
+    if (tenant_ != nullptr) {
+        return {tenant_->current_usage()};
+    }
+    std::vector<tenants::usage> all;
+    for (const auto& [name, each] : replica_.tenants().listed().all()) {
+        all.push_back(replica_.tenants().find(name)->current_usage());
+    }
+    return all;
+}
+
+const member_directory& server_view::others() const {
+    static const member_directory none;
+    return tenant_ == nullptr ? shared_->watch.others() : none;
+}
+
+call_observer& server_view::calls_of(const tenants::tenant* which) const {
+    const tenant_id id = which != nullptr ? which->id() : tenant_id{};
+    if (const auto known = shared_->calls.find(id); known != shared_->calls.end()) {
+        return known->second;
+    }
+    const etcd::service& keys = which != nullptr ? which->etcd() : replica_.etcd();
+    const auto user_of = [&keys](const kv::call& of) {
+        return keys.user_of(of);
+    };
+    const auto threshold = replica_.zookeeper().observed().slow_threshold();
+    const bytes name = which != nullptr ? which->name() : bytes{};
+    call_observer& added = shared_->calls.try_emplace(id, threshold, user_of, name).first->second;
+    added.set_audit(shared_->audit);
+    return added;
+}
+
+void server_view::set_audit(call_observer::audit_sink to) {
+    shared_->audit = std::move(to);
+    for (auto& [id, each] : shared_->calls) {
+        each.set_audit(shared_->audit);
+    }
+}
 
 void server_view::look_around(replica::instant now) {
-    watch_.report(now);
-    if (!replica_.is_witness() && history_.is_due(now.monotonic)) {
-        history_.add(replica_.statistics(), replica_.current_status(now), now, calls_.totals());
+    shared_->watch.report(now);
+    if (const std::uint64_t count = replica_.tenants().deletion_count();
+        std::exchange(shared_->deletion_count, count) != count) {
+        std::erase_if(shared_->calls, [this](const auto& each) {
+            return each.first != tenant_id{} && !replica_.tenants().exists(each.first);
+        });
+    }
+    if (!replica_.is_witness() && shared_->history.is_due(now.monotonic)) {
+        shared_->history.add(
+            replica_.statistics(), replica_.current_status(now), now, calls().totals()
+        );
     }
 }
 
 std::optional<client_place> server_view::place_of(session_id session, replica::instant now) const {
-    if (const zookeeper::connection* const here = replica_.zookeeper().connection_of(session)) {
+    if (const zookeeper::connection* const here = zookeeper().connection_of(session)) {
         return client_place{replica_.self(), address(here->peer).substr(1), now.monotonic};
     }
-    const client_place* const elsewhere = watch_.others().place_of(session);
+    const client_place* const elsewhere = others().place_of(session);
     return elsewhere == nullptr ? std::nullopt : std::optional{*elsewhere};
 }
 
 server_facts server_view::server_now(replica::instant now) const {
     core::status status = replica_.current_status(now);
+    core::counters counted = replica_.statistics();
+    if (tenant_ != nullptr) {
+        static_cast<zookeeper::status&>(status) = zookeeper().current_status();
+        static_cast<zookeeper::counters&>(counted) = zookeeper().statistics();
+        counted.calls = etcd().call_counts();
+    }
     status.serving &= !replica::sends_clients_away(replica_.current_availability());
     return {
-        settings_.version,
-        replica_.is_witness() ? "witness" : replica_.zookeeper().mode(),
-        replica_.zookeeper().is_read_only(),
+        shared_->settings.version,
+        replica_.is_witness() ? "witness" : zookeeper().mode(),
+        zookeeper().is_read_only(),
         std::move(status),
-        replica_.statistics()};
+        counted};
 }
 
 measured_facts server_view::measured_now(const access::caller& by, replica::instant now) {
@@ -68,13 +122,14 @@ measured_facts server_view::measured_now(const access::caller& by, replica::inst
         replica_.current_ensemble_status(),
         network_now(),
         quotas(by),
-        settings_.summaries ? settings_.summaries() : std::vector<summary>{},
+        shared_->settings.summaries ? shared_->settings.summaries() : std::vector<summary>{},
         sizes(),
         links(),
         talk_now(by),
         replica_.reports().disks(),
         keys_now()};
-    measured.scrub = settings_.scrub ? settings_.scrub() : scrub_facts{.started_ms = now.wall_ms};
+    measured.scrub = shared_->settings.scrub ? shared_->settings.scrub()
+                                             : scrub_facts{.started_ms = now.wall_ms};
     measured.is_witness = replica_.is_witness();
     if (measured.is_witness) {
         measured.scrub.last_pass.reset(); // it has read the temporary checkpoint
@@ -87,7 +142,7 @@ measured_facts server_view::measured_now(const access::caller& by, replica::inst
 
 bytes server_view::registered_metrics(bool is_etcd_port, replica::instant now) const {
     prometheus::exposition out;
-    for (const metric_source& each : settings_.metrics) {
+    for (const metric_source& each : shared_->settings.metrics) {
         if (each.is_on_etcd_port || !is_etcd_port) {
             each.write(out, now);
         }
@@ -96,24 +151,23 @@ bytes server_view::registered_metrics(bool is_etcd_port, replica::instant now) c
 }
 
 key_facts server_view::keys_now() const {
-    const kv::state& keys = replica_.etcd().keys();
+    const kv::state& keys = etcd().keys();
     return {
-        .has_port = settings_.etcd_addresses && !settings_.etcd_addresses().empty(),
+        .has_port = shared_->settings.etcd_addresses && !shared_->settings.etcd_addresses().empty(),
         .is_authentication_enabled = keys.access().is_enabled(),
         .key_count = keys.key_count(),
         .size = keys.live_size(),
         .stored_size = keys.stored_size(),
-        .quota = settings_.key_quota,
-        .quota_used = replica_.etcd().quota().used_size(),
+        .quota = etcd().configured().quota,
+        .quota_used = etcd().quota().used_size(),
         .revision = keys.revision(),
         .compacted = keys.compacted(),
-        .lease_count = static_cast<std::int64_t>(replica_.etcd().leases().count()),
-        .expired_lease_count = replica_.etcd().expired().count(),
-        .watcher_count = static_cast<std::int64_t>(replica_.etcd().key_watches().watch_count()),
-        .behind_watcher_count =
-            static_cast<std::int64_t>(replica_.etcd().key_watches().behind_count()),
-        .lock_waiter_count = calls_.lock_waiter_count(),
-        .calls = calls_.totals()};
+        .lease_count = static_cast<std::int64_t>(etcd().leases().count()),
+        .expired_lease_count = etcd().expired().count(),
+        .watcher_count = static_cast<std::int64_t>(etcd().key_watches().watch_count()),
+        .behind_watcher_count = static_cast<std::int64_t>(etcd().key_watches().behind_count()),
+        .lock_waiter_count = calls().lock_waiter_count(),
+        .calls = calls().totals()};
 }
 
 namespace {
@@ -136,12 +190,14 @@ load_facts server_view::load_now(const access::caller& by, replica::instant now)
     constexpr std::size_t client_count_max = 10;
     constexpr std::size_t budget_count_max = 1000;
     using seconds = std::chrono::duration<double>;
-    replica::load_report recent = replica_.recent_load(now);
+    replica::load_report recent = tenant_ != nullptr
+                                      ? tenant_->host().profile().report(now.monotonic)
+                                      : replica_.recent_load(now);
     const double period = std::max(1.0, seconds{recent.period}.count());
     const double busy_share = std::min(1.0, seconds{recent.busy}.count() / period);
     load_facts made{recent.period, busy_share, recent.longest_stretch, {}, {}};
     recent.shares.resize(std::min(recent.shares.size(), client_count_max));
-    visible_names names{replica_, by};
+    visible_names names{*this, by};
     for (replica::load_share& each : recent.shares) {
         if (each.is_etcd) {
             each.prefix = names.shows_keys() ? each.prefix : bytes{};
@@ -152,8 +208,7 @@ load_facts server_view::load_now(const access::caller& by, replica::instant now)
             {each,
              busy_share * static_cast<double>(each.steps) / static_cast<double>(recent.steps),
              static_cast<double>(each.operation_count) / period,
-             each.is_etcd ? each.prefix
-                          : place_for_quota(replica_.zookeeper().nodes(), each.prefix)}
+             each.is_etcd ? each.prefix : place_for_quota(zookeeper().nodes(), each.prefix)}
         );
     }
     const auto add_budgets = [&](bool is_etcd, const replica::prefix_budgets& from) {
@@ -168,18 +223,18 @@ load_facts server_view::load_now(const access::caller& by, replica::instant now)
             ++next;
         }
     };
-    add_budgets(false, replica_.zookeeper().budgets());
-    add_budgets(true, replica_.etcd().budgets());
+    add_budgets(false, zookeeper().budgets());
+    add_budgets(true, etcd().budgets());
     return made;
 }
 
 std::vector<link_facts> server_view::links() const {
-    return settings_.links ? settings_.links() : std::vector<link_facts>{};
+    return shared_->settings.links ? shared_->settings.links() : std::vector<link_facts>{};
 }
 
 talk_facts server_view::talk_now(const access::caller& by) const {
-    const zookeeper::observations& seen = replica_.zookeeper().observed();
-    visible_names names{replica_, by};
+    const zookeeper::observations& seen = zookeeper().observed();
+    visible_names names{*this, by};
     const auto visible = [&](std::vector<replica::top_talkers::talker> all) {
         std::erase_if(all, [&](const auto& each) { return !names.shows(each.name); });
         return all;
@@ -192,29 +247,38 @@ talk_facts server_view::talk_now(const access::caller& by) const {
 }
 
 configuration_facts server_view::configuration_now() const {
-    configuration_facts now = settings_.configured;
+    configuration_facts now = shared_->settings.configured;
+    if (tenant_ != nullptr) { // the ports of `default` would lead its clients astray
+        const auto& ports = shared_->settings.tenant_client_ports;
+        const auto own = ports.find(tenant());
+        now.client_port = own != ports.end() ? own->second : 0;
+        now.secure_client_port = own != ports.end() ? -1 : now.secure_client_port;
+        now.session_timeout_ms_min = zookeeper().configured().session_timeout_ms_min;
+        now.session_timeout_ms_max = zookeeper().configured().session_timeout_ms_max;
+        now.membership.reset();
+    }
     if (now.membership) {
-        now.membership->text = replica_.zookeeper().configuration_text();
+        now.membership->text = zookeeper().configuration_text();
         follow_own_line(*now.membership, now.server_id);
     }
     return now;
 }
 
 directory_sizes server_view::sizes() const {
-    return settings_.sizes ? settings_.sizes() : directory_sizes{};
+    return shared_->settings.sizes ? shared_->settings.sizes() : directory_sizes{};
 }
 
 network_facts server_view::network_now() const {
-    network_facts now = settings_.network ? settings_.network() : network_facts{};
-    now.connections_rejected -= network_at_reset_.connections_rejected;
-    now.connections_closed -= network_at_reset_.connections_closed;
+    network_facts now = shared_->settings.network ? shared_->settings.network() : network_facts{};
+    now.connections_rejected -= shared_->network_at_reset.connections_rejected;
+    now.connections_closed -= shared_->network_at_reset.connections_closed;
     return now;
 }
 
 std::vector<quota_facts> server_view::quotas(const access::caller& by) const {
     constexpr std::size_t count_max = 1000;
     std::vector<quota_facts> found;
-    const tree::tree& nodes = replica_.zookeeper().nodes();
+    const tree::tree& nodes = zookeeper().nodes();
     if (!nodes.has_quotas()) {
         return found;
     }
@@ -223,7 +287,7 @@ std::vector<quota_facts> server_view::quotas(const access::caller& by) const {
         names.emplace_back(name);
         return names.size() < count_max;
     });
-    visible_names visible{replica_, by};
+    visible_names visible{*this, by};
     for (const bytes& name : names) {
         const bytes path = "/" + name;
         const std::optional<tree::quota_status> quota = nodes.quota_of(path);
@@ -244,8 +308,8 @@ std::vector<quota_facts> server_view::quotas(const access::caller& by) const {
 }
 
 connection_facts server_view::facts_of(const zookeeper::connection& which) const {
-    const bool is_read = which.phase != zookeeper::connection_phase::closing &&
-                         replica_.zookeeper().wants_input(which.id);
+    const bool is_read =
+        which.phase != zookeeper::connection_phase::closing && zookeeper().wants_input(which.id);
     return {
         which.id,
         which.peer,
@@ -258,25 +322,29 @@ connection_facts server_view::facts_of(const zookeeper::connection& which) const
 
 std::int64_t
 server_view::expiry_wall_ms(const zookeeper::connection& of, replica::instant now) const {
-    if (const session::session_state* const state =
-            replica_.zookeeper().sessions().find(of.session)) {
+    if (const session::session_state* const state = zookeeper().sessions().find(of.session)) {
         return now.wall_ms + (state->deadline - now.monotonic) / std::chrono::milliseconds{1};
     }
-    return of.statistics.established_wall_ms + settings_.handshake_timeout.count();
+    return of.statistics.established_wall_ms + shared_->settings.handshake_timeout.count();
 }
 
 bool server_view::tells_of(bytes_view path, session::watcher_id watcher) const {
     using selection = session::watch_selection;
-    const session::watch_table& table = replica_.zookeeper().watches();
+    const session::watch_table& table = zookeeper().watches();
     return table.contains(watcher, path, selection::data) ||
            table.contains(watcher, path, selection::persistent) ||
            table.contains(watcher, path, selection::recursive);
 }
 
 void server_view::reset_server() {
+    calls().reset();
+    if (tenant_ != nullptr) {
+        tenant_->zookeeper().reset_statistics();
+        return tenant_->etcd().reset_statistics();
+    }
     replica_.reset_statistics();
-    calls_.reset();
-    network_at_reset_ = settings_.network ? settings_.network() : network_facts{};
+    shared_->network_at_reset =
+        shared_->settings.network ? shared_->settings.network() : network_facts{};
 }
 
 } // namespace conclave::admin

@@ -14,6 +14,8 @@
 
 #include <chrono>
 #include <functional>
+#include <map>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -44,23 +46,50 @@ struct view_settings {
     std::function<std::string()> admin_address;
     /// Where etcd clients are served: "http://host:port,https://host:port", or "".
     std::function<std::string()> etcd_addresses;
-    std::int64_t key_quota = 0; ///< bytes
+    /// The same for a tenant other than `default`.
+    std::function<std::string(bytes_view tenant)> etcd_addresses_of_tenant{};
+    std::map<bytes, std::int32_t, std::less<>> tenant_client_ports{};
 };
 
 /// Each answer with names of znodes or keys takes its caller, and has only the `visible_names`.
 ///
+/// A view shows the clients and the data of one tenant, and the server as a whole.
 /// Owner: the main program; core thread only. The replica must outlive it.
 class server_view {
 public:
+    /// The view of `default`.
     server_view(core::server& server, view_settings configured);
+
+    /// Nothing if there is no such tenant; empty: `default`. Valid until the next input.
+    [[nodiscard]] std::optional<server_view> of_tenant(bytes_view name) const;
+
+    /// Empty for `default`.
+    [[nodiscard]] bytes_view tenant() const {
+        return tenant_ != nullptr ? bytes_view{tenant_->name()} : bytes_view{};
+    }
+
+    [[nodiscard]] const zookeeper::service& zookeeper() const { return writable_zookeeper(); }
+
+    [[nodiscard]] const etcd::service& etcd() const {
+        return tenant_ != nullptr ? tenant_->etcd() : replica_.etcd();
+    }
+
+    [[nodiscard]] access::policy protections() const { return replica_.protections(tenant_); }
+
+    /// That of its tenant; for `default`, those of all other tenants.
+    [[nodiscard]] std::vector<tenants::usage> tenant_usage() const;
+
+    [[nodiscard]] tenants::operator_changes& tenant_changes() {
+        return replica_.tenants().changes();
+    }
 
     [[nodiscard]] const core::server& server() const { return replica_; }
 
-    [[nodiscard]] const view_settings& settings() const { return settings_; }
+    [[nodiscard]] const view_settings& settings() const { return shared_->settings; }
 
     /// Clients are answered, be it for reading alone.
     [[nodiscard]] bool serves() const {
-        return replica_.zookeeper().serves_clients() || replica_.zookeeper().is_read_only();
+        return zookeeper().serves_clients() || zookeeper().is_read_only();
     }
 
     /// Exchanges reports with the other members and continues the history. To be called twice a
@@ -68,24 +97,33 @@ public:
     void look_around(replica::instant now);
 
     /// See `ensemble_watch::needs_early_report`.
-    [[nodiscard]] bool needs_early_report() { return watch_.needs_early_report(); }
+    [[nodiscard]] bool needs_early_report() { return shared_->watch.needs_early_report(); }
 
     /// URL of the admin endpoint, with the address that it listens on; the other members show it.
-    void set_console(bytes url) { watch_.set_console(std::move(url)); }
+    void set_console(bytes url) { shared_->watch.set_console(std::move(url)); }
 
-    [[nodiscard]] ensemble_view ensemble_now(replica::instant now) { return watch_.look(now); }
-
-    [[nodiscard]] ensemble_health health_now(replica::instant now) {
-        return watch_.assess(now).health;
+    [[nodiscard]] ensemble_view ensemble_now(replica::instant now) {
+        return shared_->watch.look(now);
     }
 
-    [[nodiscard]] const member_directory& others() const { return watch_.others(); }
+    [[nodiscard]] ensemble_health health_now(replica::instant now) {
+        return shared_->watch.assess(now).health;
+    }
 
-    [[nodiscard]] const load_history& history() const { return history_; }
+    /// The reports of the other members name only the clients of `default`. A tenant gets none.
+    [[nodiscard]] const member_directory& others() const;
 
-    [[nodiscard]] call_observer& calls() { return calls_; }
+    [[nodiscard]] const load_history& history() const { return shared_->history; }
 
-    [[nodiscard]] const call_observer& calls() const { return calls_; }
+    [[nodiscard]] call_observer& calls() { return calls_of(tenant_); }
+
+    [[nodiscard]] const call_observer& calls() const { return calls_of(tenant_); }
+
+    /// `which`: null for `default`.
+    [[nodiscard]] call_observer& calls_of(const tenants::tenant* which) const;
+
+    /// For the calls of all tenants.
+    void set_audit(call_observer::audit_sink to);
 
     /// Where the client of a session is; nothing if no server has told of it lately.
     [[nodiscard]] std::optional<client_place>
@@ -117,28 +155,42 @@ public:
     [[nodiscard]] bool tells_of(bytes_view path, session::watcher_id watcher) const;
 
     bool end_session(session_id which, replica::instant now) {
-        return replica_.zookeeper().end_session(which, now);
+        return writable_zookeeper().end_session(which, now);
     }
 
     bool hand_over(server_id to, replica::instant now) { return replica_.hand_over(to, now); }
 
-    void reset_connections() { replica_.zookeeper().reset_connection_statistics(); }
+    void reset_connections() { writable_zookeeper().reset_connection_statistics(); }
 
     void reset_server();
 
-    [[nodiscard]] std::int64_t trace_mask() const { return trace_mask_; }
+    [[nodiscard]] std::int64_t trace_mask() const { return shared_->trace_mask; }
 
-    void set_trace_mask(std::int64_t mask) { trace_mask_ = mask; }
+    void set_trace_mask(std::int64_t mask) {
+        shared_->trace_mask = tenant_ == nullptr ? mask : shared_->trace_mask;
+    }
 
 private:
+    /// What the views of all tenants have in common.
+    struct shared_parts {
+        view_settings settings;
+        core::server& server;
+        ensemble_watch watch{server, settings.links, settings.scrub, settings.version};
+        load_history history{};
+        call_observer::audit_sink audit{};
+        std::map<tenant_id, call_observer> calls{}; ///< of the tenants that have had one
+        std::uint64_t deletion_count = 0;           ///< of tenants, when `calls` was last pruned
+        network_facts network_at_reset{};
+        std::int64_t trace_mask = 0b1'0011'0010; ///< ZooKeeper's default, 306; it traces nothing
+    };
+
+    [[nodiscard]] zookeeper::service& writable_zookeeper() const {
+        return tenant_ != nullptr ? tenant_->zookeeper() : replica_.zookeeper();
+    }
+
     core::server& replica_;
-    view_settings settings_;
-    ensemble_watch watch_;
-    load_history history_;
-    call_observer calls_;
-    network_facts network_at_reset_;
-    std::int64_t trace_mask_ =
-        0b1'0011'0010; ///< ZooKeeper's default, 306. Kept for those who ask; traces nothing
+    std::shared_ptr<shared_parts> shared_;
+    tenants::tenant* tenant_ = nullptr; ///< null: `default`
 };
 
 } // namespace conclave::admin

@@ -2,6 +2,7 @@
 
 #include "server/core/replica/containment.hpp"
 #include "server/core/zookeeper/service/node_reading.hpp"
+#include "server/ports/admin/view/server_view.hpp"
 
 namespace conclave::admin {
 
@@ -18,11 +19,11 @@ errc check_listing(const zookeeper::service& of, const access::caller& by, bytes
 
 } // namespace
 
-visible_names::visible_names(const core::server& server, const access::caller& by)
-    : service_(server.zookeeper())
+visible_names::visible_names(const server_view& view, const access::caller& by)
+    : service_(view.zookeeper())
     , by_(by)
-    , shows_nodes_(access::may_see_nodes(server.protections(), by))
-    , shows_keys_(access::may_see_keys(server.protections(), by)) {}
+    , shows_nodes_(access::may_see_nodes(view.protections(), by))
+    , shows_keys_(access::may_see_keys(view.protections(), by)) {}
 
 bytes visible_names::part_of(bytes_view path) {
     if (by_.is == access::role::operator_) {

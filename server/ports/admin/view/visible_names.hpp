@@ -8,12 +8,14 @@
 
 namespace conclave::admin {
 
+class server_view;
+
 /// Core thread only. It remembers the ACLs that it has read, so it must not outlive one question
 /// or slice.
 class visible_names {
 public:
     /// Both must outlive this.
-    visible_names(const core::server& server, const access::caller& by);
+    visible_names(const server_view& view, const access::caller& by);
 
     /// See `access::visible_part`.
     [[nodiscard]] bytes part_of(bytes_view path);

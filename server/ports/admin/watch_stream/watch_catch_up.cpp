@@ -168,7 +168,7 @@ void watch_catch_up::tell_on() {
          by = zookeeper::node_reader{wanted_.who, around_.context.access}](
             server_view& view, replica::instant
         ) {
-            const tree::tree& nodes = view.server().zookeeper().nodes();
+            const tree::tree& nodes = view.zookeeper().nodes();
             std::vector<seen_node> seen;
             std::size_t size = 0;
             for (const bytes& path : paths) {

@@ -12,7 +12,7 @@ namespace conclave::net {
 
 /// The versions of the protocol between servers that this program speaks.
 inline constexpr std::uint16_t peer_version_min = 9;
-inline constexpr std::uint16_t peer_version_max = 10;
+inline constexpr std::uint16_t peer_version_max = 11;
 
 /// The largest payload of a message of the handshake, in octets.
 inline constexpr std::size_t handshake_size_max = 1024;

@@ -47,6 +47,13 @@ client_listener::client_listener(
     open_all(configured.listeners, plain_entrance());
     plain_endpoints_ = local_endpoints_;
     open_all(configured.secure_listeners, tls_acceptor::entrance::tls);
+    for (const tenant_listener& each : configured.tenant_listeners) {
+        const std::size_t first = doors_.size();
+        open_all({each.at}, std::nullopt);
+        for (const std::unique_ptr<door>& opened : std::span{doors_}.subspan(first)) {
+            opened->tenant = each.tenant;
+        }
+    }
 }
 
 std::optional<tls_acceptor::entrance> client_listener::plain_entrance() const {
@@ -117,7 +124,8 @@ void client_listener::start() {
 void client_listener::start(door& at) {
     log(log_level::info,
         "listening for {} address={} tls={}",
-        settings_.client_name,
+        at.tenant.empty() ? settings_.client_name
+                          : settings_.client_name + " of tenant " + at.tenant,
         at.file.path().empty() ? endpoint_text(at.acceptor.local_endpoint()) : at.file.path(),
         !at.tls                                    ? "no"
         : at.tls == tls_acceptor::entrance::either ? "possible"
@@ -228,7 +236,9 @@ bool client_listener::accept_one(door& at) {
     if (at.tls) {
         tls_->accept(std::move(socket), std::move(lease), peer, shard, *at.tls);
     } else {
-        start_connection_(stream_socket{std::move(socket), nullptr, std::move(lease)}, peer, shard);
+        stream_socket plain{std::move(socket), nullptr, std::move(lease)};
+        plain.set_tenant(at.tenant);
+        start_connection_(std::move(plain), peer, shard);
     }
     return true;
 }

@@ -62,6 +62,7 @@ private:
         socket_file file; ///< of a Unix socket
         timer retry;
         std::optional<tls_acceptor::entrance> tls; ///< nothing: for connections without TLS only
+        std::string tenant; ///< empty: `default`, unless a certificate selects another one
         bool is_announced = false;
     };
 

@@ -70,12 +70,18 @@ struct client_tls_settings {
     std::chrono::milliseconds handshake_timeout{10'000}; ///< for the rest
 };
 
+struct tenant_listener {
+    std::string tenant;
+    listen_address at;
+};
+
 struct network_settings {
     std::string client_name = "clients";    ///< of the listeners, in log lines
     std::string count_max_key = "maxCnxns"; ///< the configuration key of `connection_count_max`
     std::vector<listen_address> listeners;
-    std::vector<listen_address> secure_listeners; ///< for TLS only
-    std::optional<client_tls_settings> tls;       ///< not there: no TLS on any listener
+    std::vector<listen_address> secure_listeners;    ///< for TLS only
+    std::vector<tenant_listener> tenant_listeners{}; ///< without TLS
+    std::optional<client_tls_settings> tls;          ///< not there: no TLS on any listener
     /// Hands over the descriptor of a socket that already listens at this address, or returns -1.
     std::function<int(const listen_address&)> take_open_listener{};
     int listen_backlog = -1; ///< -1: the system's own

@@ -43,6 +43,7 @@ stream_socket::stream_socket(stream_socket&& other) noexcept
     , lease_(std::move(other.lease_))
     , read_wait_(other.read_wait_)
     , write_wait_(other.write_wait_)
+    , tenant_(other.tenant_)
     , is_urgent_(other.is_urgent_) {}
 
 std::size_t stream_socket::read_some(std::span<char> into, error_code& failed) {

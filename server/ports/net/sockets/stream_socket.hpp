@@ -56,6 +56,14 @@ public:
 
     [[nodiscard]] descriptor_budget::lease& lease() { return lease_; }
 
+    /// For a socket without TLS whose port selects a tenant. The name must outlive the socket.
+    void set_tenant(bytes_view name) { tenant_ = name; }
+
+    /// The tenant that the certificate or the port has selected; empty: `default`. Any thread.
+    [[nodiscard]] bytes_view tenant() const {
+        return tls_ != nullptr ? bytes_view{tls_->peer_tenant()} : tenant_;
+    }
+
     /// Null without TLS.
     [[nodiscard]] const tls::session* tls() const { return tls_.get(); }
 
@@ -75,6 +83,7 @@ private:
     descriptor_budget::lease lease_;
     tcp_socket::wait_type read_wait_ = tcp_socket::wait_read;
     tcp_socket::wait_type write_wait_ = tcp_socket::wait_write;
+    bytes_view tenant_;
     bool is_urgent_ = false;
 };
 

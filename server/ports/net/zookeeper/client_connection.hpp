@@ -73,6 +73,9 @@ public:
     /// Any thread.
     [[nodiscard]] io_shard& shard() { return shard_; }
 
+    /// Any thread.
+    [[nodiscard]] bytes_view tenant() const { return socket_.tenant(); }
+
     /// The core's notes about this connection, which it alone may look at.
     struct core_notes {
         zookeeper::connection_id id;

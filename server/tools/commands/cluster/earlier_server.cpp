@@ -34,7 +34,7 @@ bool is_without_client_data(const fs::path& data_directory) {
     }
     const core::applied_state& state = (*opened)->state();
     return state.nodes().node_count() == built_in_node_count && state.keys().key_count() == 0 &&
-           state.keys().access().users().empty();
+           state.keys().access().users().empty() && !state.has_tenants();
 }
 
 void move_aside(const fs::path& directory, std::string_view content) {

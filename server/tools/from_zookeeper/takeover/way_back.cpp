@@ -142,6 +142,13 @@ std::string switch_back(
             from.data_directory
         );
     }
+    if (state.has_tenants() && !is_forced) {
+        refuse(
+            "{} holds tenants other than default, which ZooKeeper cannot store; --force leaves "
+            "them behind",
+            from.data_directory
+        );
+    }
     const std::string members_note = review_members(state, old_members, is_forced);
     check_target(to, state.last_applied().at);
     const fs::path replacement = make_replacement(to.data_directory);

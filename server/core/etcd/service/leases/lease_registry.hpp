@@ -103,6 +103,9 @@ public:
     [[nodiscard]] std::optional<replica::time_point> next_deadline(const replica::expiry_delay& by
     ) const;
 
+    /// True if questions still need a barrier.
+    [[nodiscard]] bool has_unasked() const { return !unasked_.empty(); }
+
 private:
     struct asked_lease {
         server_id from;

@@ -1,0 +1,1 @@
+conclave_library(conclave-tenants USES conclave-replica conclave-zookeeper-service conclave-etcd-service)
