@@ -95,11 +95,18 @@ class ChartTest(unittest.TestCase):
         self.assertEqual(configuration(rendered({"configuration": keys})).splitlines()[-3:],
                          ["4lw.commands.whitelist=mntr, ruok", "audit.enable=true", "etcd.quotaBackendBytes=8589934592"])
 
+    def test_a_tenant_gets_a_client_certificate_that_selects_it(self):
+        issued = rendered(EVERYTHING)["Certificate", "shop-conclave-tenant-red"]["spec"]
+        self.assertEqual(issued["subject"], {"organizationalUnits": ["conclave-tenant:red"]})
+        self.assertEqual((issued["secretName"], issued["usages"][2:]), ("shop-conclave-tenant-red", ["client auth"]))
+
     def test_bad_values_are_refused_with_their_cause(self):
         for values, cause in (
             ({"replicas": 4}, "even number"), ({"replicas": -1}, "replicas"), ({"replicaCount": 3}, "replicaCount"),
             ({"zookeeper": {"enabled": False}, "etcd": {"enabled": False}}, "no client could connect"),
             ({"tls": {"clients": {"requireCertificate": True}}}, "protects nothing"),
+            ({"tls": {"clients": {"secret": "keys", "requireCertificate": True, "tenants": ["red"]}}}, "tls.clients.issuer"),
+            ({"tls": {"clients": {"tenants": ["default"]}}}, "tenants"),
             ({"etcd": {"enabled": False}, "logins": {"etcd": "root"}}, "protects nothing"),
             ({"networkPolicy": {"clients": [{"podSelector": {}}]}}, "protects nothing"),
             ({"service": {"type": "NodePort", "loadBalancerSourceRanges": ["192.0.2.0/24"]}}, "protects nothing"),

@@ -11,7 +11,8 @@ CHART = ROOT / "conf/helm/conclave"
 
 EVERYTHING = {
     "replicas": 5, "observers": 2, "image": {"pullSecrets": ["pull"]},
-    "tls": {"servers": {"issuer": {"name": "ca"}}, "clients": {"issuer": {"name": "ca"}, "requireCertificate": True}},
+    "tls": {"servers": {"issuer": {"name": "ca"}},
+            "clients": {"issuer": {"name": "ca"}, "requireCertificate": True, "tenants": ["red"]}},
     "logins": {"zookeeper": "jaas", "etcd": "root"}, "admin": {"secret": "token"}, "persistence": {"storageClass": "fast"},
     "backup": {"enabled": True, "volumes": [{"name": "keys", "secret": {"secretName": "keys"}}],
                "upload": {"image": "uploader", "volumeMounts": [{"name": "keys", "mountPath": "/keys"}]}},

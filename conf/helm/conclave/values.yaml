@@ -54,6 +54,8 @@ tls:
     # Further names for the issuer's certificate.
     dnsNames: []
     requireCertificate: false
+    # For each of these tenants, the issuer makes the client certificate NAME-tenant-TENANT (docs/tenants.md).
+    tenants: []
 
 # The names of Secrets.
 logins:

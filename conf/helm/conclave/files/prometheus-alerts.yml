@@ -325,3 +325,35 @@ groups:
           description: >-
             {{ $value }} watchers read more slowly than their keys change, and a compaction would cancel them.
             /v1/key-watchers lists them first, with their addresses.
+
+      - alert: ConclaveTenantNearlyFull
+        expr: max by (job, tenant) (conclave_tenant_bytes / conclave_tenant_bytes_limit) > 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The Conclave tenant {{ $labels.tenant }} is nearly full"
+          description: >-
+            It uses {{ $value | humanizePercentage }} of its bytes, including the history of its keys. Its team can delete
+            or compact, and conclave tenant set --bytes raises the limit.
+
+      - alert: ConclaveTenantFull
+        expr: max by (job, tenant) (conclave_tenant_space_alarm) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "The Conclave tenant {{ $labels.tenant }} is full"
+          description: >-
+            Its puts and leases fail with NOSPACE. Its team can delete and compact, and conclave tenant set --bytes
+            raises the limit. Other tenants are not affected.
+
+      - alert: ConclaveTenantAtLimit
+        expr: conclave_tenant_connections > 0.9 * conclave_tenant_connections_limit or conclave_tenant_watches > 0.9 * conclave_tenant_watches_limit
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The Conclave tenant {{ $labels.tenant }} is near a limit on {{ $labels.instance }}"
+          description: >-
+            It has nine tenths of its connections or watches. conclave tenant list shows both, and conclave tenant set
+            raises them.

@@ -56,3 +56,19 @@ spec:
   privateKey: {rotationPolicy: Always}
 {{- end }}
 {{- end }}
+
+{{- range .Values.tls.clients.tenants }}
+{{- $suffix := printf "-tenant-%s" . }}
+---
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata: {{- include "conclave.metadata" (list $ $suffix) | nindent 2 }}
+spec:
+  secretName: {{ $name }}{{ $suffix }}
+  issuerRef: {{ toJson $.Values.tls.clients.issuer }}
+  commonName: {{ quote . }}
+  subject:
+    organizationalUnits: [{{ printf "conclave-tenant:%s" . | quote }}]
+  usages: [digital signature, key encipherment, client auth]
+  privateKey: {rotationPolicy: Always}
+{{- end }}

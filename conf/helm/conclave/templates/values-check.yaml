@@ -24,6 +24,9 @@
 {{- end }}
 {{- end }}
 
+{{- if and .Values.tls.clients.tenants (not (and .Values.tls.clients.issuer .Values.tls.clients.requireCertificate)) }}
+{{- fail "tls.clients.tenants are selected by certificates. Set tls.clients.issuer and tls.clients.requireCertificate." }}
+{{- end }}
 {{- if and .Values.tls.clients.requireCertificate (not (include "conclave.clientsSecret" .)) }}
 {{- fail "tls.clients.requireCertificate protects nothing without TLS. Set tls.clients.secret or tls.clients.issuer." }}
 {{- end }}
