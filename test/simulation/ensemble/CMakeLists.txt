@@ -13,11 +13,14 @@ add_test(NAME simulation-ensemble COMMAND simulate-ensemble --seeds 40)
 add_test(NAME simulation-ensemble-failed COMMAND sh -ec "for seed; do \"$0\" --seed $seed; done"
     $<TARGET_FILE:simulate-ensemble> ${failed_seeds})
 add_test(NAME simulation-ensemble-fresh COMMAND ${fresh} $<TARGET_FILE:simulate-ensemble> --seeds 20 --from FIRST_SEED)
+add_test(NAME simulation-tenants COMMAND simulate-ensemble --tenants --from 2 --seeds 20)
+add_test(NAME simulation-tenants-liveness COMMAND simulate-ensemble --tenants --liveness --seeds 20)
+add_test(NAME simulation-tenants-fresh COMMAND ${fresh} $<TARGET_FILE:simulate-ensemble> --tenants --seeds 40 --from FIRST_SEED)
 add_test(NAME simulation-liveness COMMAND simulate-ensemble --liveness --seeds 60)
 add_test(NAME simulation-liveness-many COMMAND simulate-ensemble --liveness --seeds 2000 -j 2)
 set_tests_properties(simulation-liveness-many PROPERTIES LABELS simulation TIMEOUT 3600)
 set_tests_properties(simulation-ensemble simulation-ensemble-quick simulation-ensemble-failed simulation-ensemble-fresh
-    simulation-liveness PROPERTIES LABELS simulation TIMEOUT 900)
+    simulation-liveness simulation-tenants simulation-tenants-liveness simulation-tenants-fresh PROPERTIES LABELS simulation TIMEOUT 900)
 
 # The same world around replicas with known faults, each of which must be noticed.
 file(GLOB_RECURSE replica_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/server/core/*.cpp)
@@ -28,4 +31,4 @@ conclave_link_mutants(simulate-ensemble-gate replica ${replica_sources})
 add_test(NAME simulation-ensemble-gate COMMAND simulate-ensemble-gate --quick --budget 300)
 set_tests_properties(simulation-ensemble-gate PROPERTIES LABELS simulation TIMEOUT 900)
 conclave_computing_tests(simulation-ensemble simulation-ensemble-fresh simulation-ensemble-gate simulation-liveness
-    simulation-liveness-many)
+    simulation-liveness-many simulation-tenants simulation-tenants-liveness simulation-tenants-fresh)

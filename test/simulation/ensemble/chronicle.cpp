@@ -33,7 +33,7 @@ std::optional<std::pair<std::uint32_t, std::uint64_t>> tag_of(const std::optiona
     return number.ec == std::errc{} ? std::optional{tag} : std::nullopt;
 }
 
-chronicle::chronicle() {
+chronicle::chronicle(subject tested) : tested_(tested) {
     put_reserved("/", 1, -1, 0);
     put_reserved("/zookeeper", 2, -2, 0);
     put_reserved("/zookeeper/config", 0, 0, -1);
@@ -104,7 +104,7 @@ void chronicle::append(const zab::shared_entry& next) {
     newest_ = next->where();
     committed_entry added{next, std::nullopt};
     if (next->kind == zab::entry_kind::application) {
-        added.transaction = entries::decode_transaction(next->body);
+        added.transaction = tested_.transaction_in(next->body);
         if (!added.transaction) {
             violated("a committed transaction cannot be decoded");
         }
@@ -135,7 +135,7 @@ void chronicle::apply_members(const zab::entry& from) {
     if (from.kind == zab::entry_kind::activation) {
         note_activation(from, before);
     }
-    if (members_.stable.configured == before.configured) {
+    if (members_.stable.configured == before.configured || !tested_.name.empty()) {
         return;
     }
     node_version& node = change(bytes{tree::config_path});

@@ -6,6 +6,7 @@
 #include "server/core/zab/history.hpp"
 #include "test/simulation/ensemble/coverage.hpp"
 #include "test/simulation/ensemble/journal.hpp"
+#include "test/simulation/ensemble/subject.hpp"
 
 #include <chrono>
 #include <map>
@@ -66,7 +67,7 @@ tag_of(const std::optional<bytes>& data);
 /// time only.
 class chronicle {
 public:
-    chronicle();
+    explicit chronicle(subject tested);
 
     /// The next entry that some server takes for committed. @throws violation
     void append(const zab::shared_entry& next);
@@ -127,6 +128,7 @@ private:
     [[nodiscard]] const node_version* newest_version(const bytes& path) const;
     node_version& change(const bytes& path);
 
+    subject tested_;
     zab::position newest_;
     zxid at_; ///< of the entry that is being applied
     std::int64_t time_ms_ = 0;

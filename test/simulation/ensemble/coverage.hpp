@@ -102,6 +102,9 @@ struct coverage {
     std::uint64_t long_orders{};
     std::uint64_t long_orders_interrupted{};
     std::uint64_t members_upgraded{};
+    std::uint64_t tenants_deleted = 0;
+    std::uint64_t tenant_writes_over_quota = 0;
+    std::uint64_t neighbor_reads = 0;
 
     /// Calls `visit(name, counter)` for each.
     static void for_each(auto& of, auto&& visit) {

@@ -107,7 +107,7 @@ void key_world::hang_up(std::uint32_t which) {
         seen(*at).held_back.erase(which);
         if (!closed.empty()) {
             for (const std::uint32_t stream : closed.mapped().open) {
-                here.etcd().on_call_gone({which, stream}, host_.clock_of(*at));
+                here.etcd_of(which)->on_call_gone({which, stream}, host_.clock_of(*at));
             }
         }
     });
@@ -117,10 +117,10 @@ void key_world::hang_up(std::uint32_t which) {
 
 bool key_world::is_wanted(const core::server& by, std::uint32_t which, const client_input& what) {
     if (what.stream != 0) {
-        return !what.message || by.etcd().wants_message({which, what.stream});
+        return !what.message || by.etcd_of(which)->wants_message({which, what.stream});
     }
     const new_call& first = what.begun.front();
-    return by.etcd().wants_call({{which, first.stream}, first.what, first.request});
+    return by.etcd_of(which)->wants_call({{which, first.stream}, first.what, first.request});
 }
 
 /// Gives the server what has arrived, as far as it wants it now.
@@ -128,6 +128,15 @@ void key_world::feed(server& at, std::uint32_t which) {
     const auto known = connections_.find(which);
     if (known == connections_.end()) {
         return;
+    }
+    if (!known->second.is_known && !at.has_subject()) {
+        known->second.inbox.clear();
+        return events_.after(microseconds{100}, [this, which] { lose(which); });
+    }
+    if (!std::exchange(known->second.is_known, true)) {
+        static_cast<void>(
+            at.running->open_calls(at.tested.name, which, "127.0.0.1:1", host_.clock_of(at))
+        );
     }
     std::deque<client_input>& inbox = known->second.inbox;
     while (!inbox.empty() && is_wanted(*at.running, which, inbox.front())) {
@@ -153,7 +162,7 @@ void key_world::take(server& at, std::uint32_t which, connection& via, client_in
         for (const new_call& each : what.begun) {
             calls.push_back({{which, each.stream}, each.what, each.request, each.needs_leader});
         }
-        calls.resize(at.running->etcd().on_calls(calls, now));
+        calls.resize(at.running->etcd_of(which)->on_calls(calls, now));
         for (const kv::call& each : calls) {
             journal_.note(
                 's',
@@ -167,9 +176,9 @@ void key_world::take(server& at, std::uint32_t which, connection& via, client_in
         }
         what.begun.erase(what.begun.begin(), what.begun.begin() + std::ssize(calls));
     } else if (what.message && via.open.contains(what.stream)) {
-        at.running->etcd().on_call_message(id, *what.message, now);
+        at.running->etcd_of(which)->on_call_message(id, *what.message, now);
     } else if (!what.message && via.open.erase(what.stream) != 0) {
-        at.running->etcd().on_call_gone(id, now);
+        at.running->etcd_of(which)->on_call_gone(id, now);
     }
 }
 
@@ -236,7 +245,7 @@ void key_world::pass_on(server& from, connection& via, kv::call_output what) {
         events_.after(microseconds{1}, [this, &from, boot = from.boot, id, size] {
             if (from.boot == boot) {
                 host_.input(from, [this, &from, id, size](core::server& here) {
-                    here.etcd().on_call_sent(id, size, host_.clock_of(from));
+                    here.etcd_of(id.connection)->on_call_sent(id, size, host_.clock_of(from));
                 });
             }
         });

@@ -12,9 +12,6 @@ namespace {
 using kv::error;
 using kv::method;
 
-constexpr std::array<const char*, 12> hot_keys{
-    "a", "b", "c", "dir", "dir/1", "dir/2", "dir/3", "dir/3/x", "dir0", "e", "f", "z"};
-
 /// Servers keep keys in one row that agree so far.
 constexpr std::size_t long_key_size = 480;
 

@@ -5,9 +5,13 @@
 #include "test/simulation/ensemble/key_plan.hpp"
 #include "test/simulation/ensemble/key_watch.hpp"
 
+#include <array>
 #include <deque>
 
 namespace conclave::ensemble {
+
+inline constexpr std::array<const char*, 12> hot_keys{
+    "a", "b", "c", "dir", "dir/1", "dir/2", "dir/3", "dir/3/x", "dir0", "e", "f", "z"};
 
 struct drawn_request {
     kv::method what{};

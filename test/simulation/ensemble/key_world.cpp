@@ -84,6 +84,7 @@ void key_world::configure(core::settings& of) const {
     of.keys.steps_at_once = plan_.steps_at_once;
     of.keys.sweep_pause = std::chrono::milliseconds{plan_.steps_at_once % 2};
     of.keys.client_urls = {fmt::format("http://host-{}:2379", of.self.value)};
+    of.tenant_client_urls[bytes{subject::red}] = of.keys.client_urls;
     of.keys.compaction_period = std::chrono::duration_cast<milliseconds>(plan_.compaction_period);
     of.keys.quota = plan_.quota > 0 ? plan_.quota : of.keys.quota;
     of.keys.quota_always_counts_history = true; // `check_size` counts it also after an upgrade
@@ -136,7 +137,7 @@ void key_world::note_proposals(const server& of, const std::vector<zab::log_reco
         const bool is_own = record.type == zab::record_type::entry && record.what != nullptr &&
                             record.what->kind == zab::entry_kind::application &&
                             record.what->from.server == of.id && record.what->from.sequence == 0;
-        const auto made = is_own ? entries::decode_transaction(record.what->body) : std::nullopt;
+        const auto made = is_own ? of.tested.transaction_in(record.what->body) : std::nullopt;
         const auto* const order = made ? std::get_if<kv::order>(&made->what) : nullptr;
         if (order != nullptr && order->what == kv::method::lease_revoke) {
             promises_.on_proposal(record.what->at, of.id, host_.clock_of(of).monotonic);
@@ -154,12 +155,12 @@ key_world::seen_server& key_world::seen(const server& of) {
 }
 
 void key_world::observe(const server& of) {
-    const kv::state& keys = of.running->etcd().keys();
+    const kv::state& keys = of.etcd().keys();
     if (!keys.is_active()) {
         return;
     }
     seen_server& known = seen(of);
-    const std::size_t behind_count = of.running->etcd().key_watches().behind_count();
+    const std::size_t behind_count = of.etcd().key_watches().behind_count();
     reached_.watches_behind += behind_count > known.behind_count ? 1 : 0;
     known.behind_count = behind_count;
     if (keys.compacted() != std::exchange(known.compacted, keys.compacted())) {
@@ -190,7 +191,7 @@ void key_world::observe(const server& of) {
 }
 
 void key_world::on_stop(const server& of) {
-    reached_.long_orders_interrupted += of.running->etcd().keys().has_unfinished() ? 1 : 0;
+    reached_.long_orders_interrupted += of.etcd().keys().has_unfinished() ? 1 : 0;
     for (const auto& [which, each] : connections_) {
         if (each.server == of.id && each.boot == of.boot) {
             events_.after(
@@ -235,15 +236,15 @@ bool key_world::is_settled() {
     });
     const auto is_idle = [](const auto& each) {
         const core::server* const one = each.second->running.get();
-        return one != nullptr && !one->has_work() && !one->etcd().keys().has_unfinished() &&
-               !one->etcd().keys().has_to_sweep();
+        return one != nullptr && !one->has_work() && !each.second->etcd().keys().has_unfinished() &&
+               !each.second->etcd().keys().has_to_sweep();
     };
     return all_expired && std::ranges::all_of(servers_, is_idle) &&
            std::ranges::all_of(clients_, [](const auto& each) { return each->is_settled(); });
 }
 
 void key_world::check_final_state(const server& of) const {
-    const kv::state& keys = of.running->etcd().keys();
+    const kv::state& keys = of.etcd().keys();
     if (book_.orders().empty()) {
         return;
     }
@@ -267,7 +268,7 @@ void key_world::check_final_state(const server& of) const {
 
 /// A server counts what it keeps, and the puts since the last compaction are within the quota.
 void key_world::check_size(const server& of) const {
-    const kv::state& keys = of.running->etcd().keys();
+    const kv::state& keys = of.etcd().keys();
     keys.check_rows([] {});
     std::int64_t size = 0;
     keys.for_each_change({keys.compacted() + 1, 0}, [&](const kv::change& each) {
@@ -286,7 +287,7 @@ void key_world::check_reads(const server& of, std::int64_t revision) const {
     all.key = all.range_end = open_end;
     all.revision = revision;
     const bytes request = kv::encode(all);
-    kv::reading begun{of.running->etcd().keys(), kv::method::range, request, {}};
+    kv::reading begun{of.etcd().keys(), kv::method::range, request, {}};
     std::size_t steps = std::numeric_limits<std::size_t>::max();
     if (!begun.work(steps) || begun.failed() != kv::error::none) {
         violated("K7: server {} cannot read revision {}", of.id.value, revision);
@@ -303,7 +304,7 @@ void key_world::check_changes(const server& of) const {
     const std::vector<key_event>& events = book_.keys().events();
     const std::int64_t first = book_.newest().compacted + 1;
     std::size_t next = book_.keys().first_event(first);
-    of.running->etcd().keys().for_each_change({first, 0}, [&](const kv::change& each) {
+    of.etcd().keys().for_each_change({first, 0}, [&](const kv::change& each) {
         const bool is_same = next < events.size() && events[next].key == each.now.key &&
                              events[next].now.since == each.at.revision &&
                              events[next].now.version == each.now.version;
@@ -322,7 +323,7 @@ void key_world::check_changes(const server& of) const {
 
 void key_world::check_leases(const server& of) const {
     std::map<std::int64_t, std::int64_t> found;
-    of.running->etcd().keys().for_each_lease([&](const kv::granted_lease& each) {
+    of.etcd().keys().for_each_lease([&](const kv::granted_lease& each) {
         found.emplace(each.id.value, each.ttl);
     });
     const auto& expected = book_.ttls();
@@ -339,7 +340,7 @@ void key_world::check_watches(const server& of) const {
         expected +=
             each.server == of.id && each.client_is_there ? clients_[each.client]->watch_count() : 0;
     }
-    const kv::watch_streams& watches = of.running->etcd().key_watches();
+    const kv::watch_streams& watches = of.etcd().key_watches();
     if (watches.watch_count() != expected || watches.behind_count() != 0) {
         violated(
             "K8: server {} has {} watches, {} of them behind; its clients have {}",

@@ -48,6 +48,8 @@ public:
     /// `has_full_disks`: they refuse writes at times. `is_fixed`: no server ever joins or leaves.
     void begin(bool has_full_disks, bool is_fixed);
 
+    void lift_quota() { plan_.quota = 0; }
+
     void configure(core::settings& of) const;
 
     /// Of the protocol between two servers.
@@ -113,6 +115,7 @@ private:
         server_id server;
         std::uint64_t boot{};
         bool client_is_there = true;
+        bool is_known = false;   ///< the server has put it into its tenant
         bool is_closed = false;  ///< by the port
         nanoseconds to_server{}; ///< newest arrival
         nanoseconds to_client{};

@@ -1,5 +1,5 @@
 /// simulate-ensemble --seeds N [--from S] [--seed S] [--events N] [-j N] [--trace] [--twice]
-/// [--liveness]
+/// [--liveness] [--tenants]
 #include "test/simulation/ensemble/world.hpp"
 #include "test/simulation/seed_runner.hpp"
 
@@ -25,6 +25,7 @@ struct options {
     bool is_traced = false;
     bool is_twice = false;
     bool checks_liveness = false;
+    bool has_tenants = false;
 };
 
 options parse(int count, char** arguments) {
@@ -50,6 +51,8 @@ options parse(int count, char** arguments) {
             given.is_twice = true;
         } else if (name == "--liveness") {
             given.checks_liveness = true;
+        } else if (name == "--tenants") {
+            given.has_tenants = true;
         } else {
             std::cerr << "usage: simulate-ensemble [--seeds N] [--from S] [--seed S] [--events N] "
                          "[-j N] [--trace] [--twice] [--liveness]\n";
@@ -63,7 +66,8 @@ simulation::seed_report run(std::uint64_t seed, const options& given) {
     simulation::seed_report told;
     try {
         const world_result result =
-            world{{seed, given.events, given.is_traced, given.checks_liveness}}.run();
+            world{{seed, given.events, given.is_traced, given.checks_liveness, given.has_tenants}}
+                .run();
         told.counters["events"] = result.events;
         told.counters["committed entries"] = result.committed;
         told.counters["simulated seconds"] =
@@ -71,9 +75,16 @@ simulation::seed_report run(std::uint64_t seed, const options& given) {
         coverage::for_each(result.reached, [&](const char* name, std::uint64_t value) {
             told.counters[name] = value;
         });
+        if (given.has_tenants) {
+            told.counters["tenants deleted"] = result.reached.tenants_deleted;
+            told.counters["writes of neighbors refused for their quota"] =
+                result.reached.tenant_writes_over_quota;
+            told.counters["values read by neighbors"] = result.reached.neighbor_reads;
+        }
         if (given.is_twice &&
-            world{{seed, given.events, false, given.checks_liveness}}.run().trace_hash !=
-                result.trace_hash) {
+            world{{seed, given.events, false, given.checks_liveness, given.has_tenants}}
+                    .run()
+                    .trace_hash != result.trace_hash) {
             told.failure = "the same seed ran differently";
         }
     } catch (const std::exception& found) {

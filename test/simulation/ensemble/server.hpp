@@ -5,6 +5,7 @@
 #include "test/simulation/core/record_log.hpp"
 #include "test/simulation/ensemble/lasting_faults.hpp"
 #include "test/simulation/ensemble/random.hpp"
+#include "test/simulation/ensemble/subject.hpp"
 #include "test/support/memory_tables.hpp"
 
 #include <deque>
@@ -41,6 +42,7 @@ inline constexpr bytes_view damage_text = "a row is damaged";
 struct server {
     server_id id;
     std::uint64_t boot = 0; ///< 0: it does not run
+    subject tested;
 
     // What survives a crash.
     simulation::record_log log;
@@ -87,6 +89,15 @@ struct server {
     nanoseconds leading_since{};               ///< its own clock
     std::map<session_id, nanoseconds> touched; ///< as leader: signs of life that reached it
     std::map<bytes, nanoseconds> written; ///< when it saw the newest write of a node; its own clock
+
+    [[nodiscard]] const zookeeper::service& zookeeper() const { return tested.zookeeper(*running); }
+
+    [[nodiscard]] const etcd::service& etcd() const { return tested.etcd(*running); }
+
+    /// False while it must refuse the clients of the subject.
+    [[nodiscard]] bool has_subject() const {
+        return tested.name.empty() || running->tenants().find(tested.name) != nullptr;
+    }
 
     [[nodiscard]] bool is_running() const { return boot != 0; }
 

@@ -28,6 +28,9 @@ world::world(world_options options)
           journal_,
           reached_
       ) {
+    if (!tested_.name.empty()) {
+        keys_.lift_quota(); // that of a tenant would stop its znodes too
+    }
     if (plan_.has_slow_links()) {
         keys_.limit_backlog(plan_.backlog_max);
     }
@@ -50,6 +53,7 @@ void world::add_server(std::uint32_t id) {
     }
     auto added = std::make_unique<server>();
     added->id = server_id{id};
+    added->tested = tested_;
     added->storage = {options_.seed + 1, id};
     added->may_found = is_founder;
     added->clock_rate = 1 + plan_.clock_skew * (random_.fraction() * 2 - 1);
@@ -101,6 +105,9 @@ world_result world::run() {
     keys_.begin(
         plan_.checks_liveness || plan_.full_disk_every != nanoseconds{}, plan_.reconfigure == 0
     );
+    if (options_.has_tenants) {
+        neighbors_.begin();
+    }
     constexpr std::uint64_t prelude_event_count = 2000;
     const std::uint64_t event_count = plan_.checks_liveness ? prelude_event_count : options_.events;
     while (events_.done_count() < event_count && step()) {
@@ -149,6 +156,7 @@ void world::heal_everything() {
         each->behave();
     }
     keys_.behave();
+    neighbors_.behave();
 }
 
 bool world::is_level() {
@@ -162,7 +170,7 @@ bool world::is_level() {
            std::all_of(
                clients_.begin(), clients_.end(), [](const auto& each) { return each->is_settled(); }
            ) &&
-           keys_.is_settled();
+           keys_.is_settled() && neighbors_.is_settled();
 }
 
 /// I41: everybody agrees soon, every question is answered, and only the sessions of those who are
@@ -253,10 +261,11 @@ void world::check_final_state() {
         check_server_state(*each);
     }
     check_nothing_outlives();
+    neighbors_.check_final_state();
 }
 
 void world::check_server_state(const server& of) {
-    const tree::tree& real = of.running->zookeeper().nodes();
+    const tree::tree& real = of.zookeeper().nodes();
     for (const auto& [path, versions] : history_.nodes()) {
         const node_version& expected = versions.back();
         const std::optional<tree::node_view> node = real.find(path);
@@ -274,14 +283,14 @@ void world::check_server_state(const server& of) {
     if (real.current_digest() != real.compute_digest()) {
         violated("I33: the digest of server {} is not the sum over its nodes", of.id.value);
     }
-    if (of.running->zookeeper().sessions().count() != history_.open_session_count()) {
+    if (of.zookeeper().sessions().count() != history_.open_session_count()) {
         violated("server {} has another number of sessions than the model", of.id.value);
     }
-    if (!of.running->etcd().wants_calls()) {
+    if (!of.etcd().wants_calls()) {
         violated("I44: server {} takes no calls although all is well", of.id.value);
     }
     keys_.check_final_state(of);
-    const core::status status = of.running->current_status(clock_of(of));
+    const zookeeper::status status = of.zookeeper().current_status();
     if (status.outstanding != 0) {
         violated("I41: server {} still owes {} answers", of.id.value, status.outstanding);
     }
@@ -297,11 +306,11 @@ void world::check_server_state(const server& of) {
             ++connection_count;
         }
     }
-    if (of.running->zookeeper().watches().watch_count() != watch_count) {
+    if (of.zookeeper().watches().watch_count() != watch_count) {
         violated(
             "I28: server {} holds {} watches, its clients {}",
             of.id.value,
-            of.running->zookeeper().watches().watch_count(),
+            of.zookeeper().watches().watch_count(),
             watch_count
         );
     }
@@ -351,7 +360,7 @@ std::string world::describe() const {
             "connections={}",
             id.value,
             each->running->is_serving() ? "" : "not ",
-            each->running->zookeeper().mode(),
+            each->zookeeper().mode(),
             each->running->last_applied().value,
             each->log.image().end().at.value,
             describe_members(each->running->current_ensemble_status()),

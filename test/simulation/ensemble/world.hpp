@@ -4,6 +4,7 @@
 
 #include "test/simulation/ensemble/client.hpp"
 #include "test/simulation/ensemble/key_world.hpp"
+#include "test/simulation/ensemble/neighbors.hpp"
 #include "test/simulation/ensemble/server.hpp"
 
 #include <memory>
@@ -21,6 +22,7 @@ struct world_options {
     std::uint64_t events = 60'000;
     bool is_traced = false;
     bool checks_liveness = false;
+    bool has_tenants = false;
 };
 
 struct world_result {
@@ -235,10 +237,14 @@ private:
     random_source disk_random_;
     random_source fault_random_;
     fault_plan plan_;
+    /// The clients of a tenant cannot change the members.
+    subject tested_{
+        options_.has_tenants && plan_.reconfigure == 0 && options_.seed % 4 != 0 ? subject::red
+                                                                                 : bytes_view{}};
     schedule events_;
     journal journal_;
     coverage reached_;
-    chronicle history_;
+    chronicle history_{tested_};
     real_time_order order_;
     bool is_healing_ = false;
     std::string inflicted_; ///< the lasting faults, for the report of a violation
@@ -260,6 +266,7 @@ private:
     std::unordered_map<session_id, connection_number> left_behind_;
     std::vector<connection_number> lost_; ///< scratch of `lose_connections_of`
     key_world keys_;
+    neighbors neighbors_{options_.seed, tested_, *this, servers_, events_, reached_};
 };
 
 } // namespace conclave::ensemble

@@ -80,7 +80,7 @@ void world::close(connection_number which) {
                 return;
             }
             if (known->second.server_is_there) {
-                here.zookeeper().on_disconnect(known->second.at_server);
+                here.disconnect(known->second.at_server);
                 by_server_.erase({known->second.server, known->second.at_server});
             }
             connections_.erase(known);
@@ -134,21 +134,23 @@ void world::feed(server& at, connection_number which) {
         return;
     }
     connection& via = known->second;
-    if (!via.is_known && at.is_stopping) {
+    if (!via.is_known && (at.is_stopping || !at.has_subject())) {
         via.server_is_there = false;
         return carry(which, &connection::to_client, [this, which] { client_lost(which); });
     }
     if (!via.is_known) {
         via.is_known = true;
-        via.at_server = at.running->zookeeper().on_connect({"127.0.0.1", 1}, clock_of(at));
+        via.at_server = at.running->connect(tested_.name, {"127.0.0.1", 1}, clock_of(at)).id;
         by_server_[{at.id, via.at_server}] = which;
         via.is_early = via.session != session_id{} && at.running->is_following() &&
-                       at.running->zookeeper().sessions().find(via.session) == nullptr;
+                       at.zookeeper().sessions().find(via.session) == nullptr;
     }
     const auto try_give = [&](bytes_view frame) {
         bytes with_length;
         jute::writer{with_length}(frame);
-        return at.running->zookeeper().on_frames(via.at_server, with_length, clock_of(at)).empty();
+        return at.running->zookeeper_of(via.at_server)
+            .on_frames(via.at_server, with_length, clock_of(at))
+            .empty();
     };
     while (!via.inbox.empty() && try_give(via.inbox.front())) {
         const bytes frame = std::move(via.inbox.front());
@@ -180,7 +182,9 @@ void world::feed_held_back(server& at) {
             continue;
         }
         const connection& via = known->second;
-        if (at.running->zookeeper().wants_frame(via.at_server, via.inbox.front())) {
+        if (std::as_const(*at.running)
+                .zookeeper_of(via.at_server)
+                .wants_frame(via.at_server, via.inbox.front())) {
             events_.after(nanoseconds{100}, [this, &at, which, boot = at.boot] {
                 if (at.boot == boot) {
                     input(at, [this, &at, which](core::server&) { feed(at, which); });
@@ -204,7 +208,7 @@ void world::deliver(server& from, zookeeper::client_output output) {
         if (!via.was_established && from.running->is_serving()) {
             via.was_established = true;
             via.began_in = from.running->current_ensemble_status().current_epoch;
-            const bool lives = from.running->zookeeper().sessions().find(via.session) != nullptr;
+            const bool lives = from.zookeeper().sessions().find(via.session) != nullptr;
             reached_.sessions_awaited += via.is_early && lives ? 1 : 0;
         }
         carry(which, &connection::to_client, [this, which, frames = std::move(output.frames)] {
@@ -242,7 +246,7 @@ void world::deliver(server& from, zookeeper::client_output output) {
         via.inbox.clear();
         by_server_.erase(known);
         from.held_back.erase(which);
-        from.running->zookeeper().on_disconnect(output.to);
+        from.running->disconnect(output.to);
         carry(which, &connection::to_client, [this, which] { client_lost(which); });
     }
 }

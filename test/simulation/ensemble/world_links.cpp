@@ -218,7 +218,8 @@ void world::note_sessions(server& at, server_id from, bytes_view frame) {
     if (!at.running->is_leading()) {
         return;
     }
-    const std::optional<test::peer_message> message = test::decode_peer_message(frame);
+    const std::optional<test::peer_message> message =
+        test::decode_peer_message(tested_.message_in(frame));
     if (!message) {
         return;
     }

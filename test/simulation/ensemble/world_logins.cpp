@@ -14,13 +14,13 @@ void world::check_token(server& at, const zookeeper::login_token& token) {
             : sasl::step{token.content, token.content != "more", token.content};
     const epoch began_in = at.running->current_ensemble_status().current_epoch;
     const auto answer = [this, &at, from = token.from, checked, began_in](core::server& here) {
-        if (here.zookeeper().find_connection(from) == nullptr) {
+        if (here.zookeeper_of(from).find_connection(from) == nullptr) {
             ++reached_.logins_abandoned;
         } else if (!here.is_serving() || here.current_ensemble_status().current_epoch != began_in) {
             ++reached_.logins_over_leader_change;
         }
         journal_.note('s', at.id.value, "has checked a token of connection {}", from.value);
-        here.zookeeper().on_login(from, checked, clock_of(at));
+        here.zookeeper_of(from).on_login(from, checked, clock_of(at));
     };
     events_.after(takes, [this, &at, answer, boot = at.boot] {
         if (at.is_running() && at.boot == boot) {

@@ -151,7 +151,9 @@ void world::recover(server& of) {
             }
         });
         return std::tuple{
-            to.last_applied(), to.zookeeper().nodes().current_digest(), to.etcd().keys().digest()};
+            to.last_applied(),
+            tested_.zookeeper(to).nodes().current_digest(),
+            tested_.etcd(to).keys().digest()};
     };
     // I39: the same disk gives the same state, with checkpoints during the replay or without.
     core::server unsaved{settings_of(of), of.open_tables()};
@@ -170,7 +172,7 @@ void world::recover(server& of) {
     }
     const auto known = digests_.find(of.applied_seen);
     if (known != digests_.end() && !of.is_witness &&
-        known->second != of.running->zookeeper().nodes().current_digest()) {
+        known->second != of.zookeeper().nodes().current_digest()) {
         violated(
             "I15, I33: server {} starts with another state at 0x{:x}",
             of.id.value,
@@ -274,6 +276,7 @@ void world::flush(server& of) {
     core::outputs out;
     of.running->take_outputs(out, clock_of(of));
     observe(of);
+    neighbors_.observe(of, out);
     reached_.batches_within_entries += of.running->is_within_entry() ? 1 : 0;
     if (!out.records.empty()) {
         check_expiries(of, out.records);
@@ -284,7 +287,7 @@ void world::flush(server& of) {
     if (out.checkpoint != nullptr) {
         const bool repeats_zxid = of.running->newest_checkpoint().at == of.running->last_applied();
         reached_.checkpoints_at_one_zxid +=
-            repeats_zxid && of.running->etcd().keys().has_unfinished() ? 1 : 0;
+            repeats_zxid && of.etcd().keys().has_unfinished() ? 1 : 0;
         write_checkpoint(of, std::move(out.checkpoint));
     }
     if (out.needed_log) {
@@ -310,7 +313,7 @@ void world::flush(server& of) {
             events_.after(microseconds{10}, [this, &of, to = each.to, boot = of.boot] {
                 if (of.is_running() && of.boot == boot) {
                     input(of, [this, &of, to](core::server& here) {
-                        here.zookeeper().go_on(to, clock_of(of));
+                        here.zookeeper_of(to).go_on(to, clock_of(of));
                     });
                 }
             });
@@ -375,9 +378,8 @@ void world::observe(server& of) {
     if (of.running->is_within_entry() || of.is_witness) {
         return; // its tree has a part of the next entry, or no entry
     }
-    const auto [known, is_new] =
-        digests_.emplace(applied, of.running->zookeeper().nodes().current_digest());
-    if (!is_new && known->second != of.running->zookeeper().nodes().current_digest()) {
+    const auto [known, is_new] = digests_.emplace(applied, of.zookeeper().nodes().current_digest());
+    if (!is_new && known->second != of.zookeeper().nodes().current_digest()) {
         violated("I33: server {} has another state at 0x{:x}", of.id.value, applied.value);
     }
 }
@@ -446,7 +448,7 @@ void world::note_role(server& of) {
 void world::note_sign_of_life(server& leader, session_id of) {
     const nanoseconds now = clock_of(leader).monotonic;
     nanoseconds& last = leader.touched[of];
-    const auto* const known = leader.running->zookeeper().sessions().find(of);
+    const auto* const known = leader.zookeeper().sessions().find(of);
     const session_life* const life = history_.session(of);
     const bool is_too_late =
         known != nullptr && known->closing && life != nullptr &&
@@ -466,7 +468,7 @@ void world::check_expiries(server& of, const std::vector<zab::log_record>& recor
             record.what->from.server != of.id || record.what->from.boot != of.boot) {
             continue;
         }
-        const auto made = entries::decode_transaction(record.what->body);
+        const auto made = tested_.transaction_in(record.what->body);
         const auto* const closed =
             made ? std::get_if<entries::close_session>(&made->what) : nullptr;
         if (closed == nullptr || made->session != session_id{}) {

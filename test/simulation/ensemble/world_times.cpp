@@ -83,7 +83,7 @@ void world::check_times(const server& of, const std::vector<zab::log_record>& re
                 of.id.value
             );
         }
-        const auto made = entries::decode_transaction(record.what->body);
+        const auto made = tested_.transaction_in(record.what->body);
         const auto* const changes = made && made->session == session_id{}
                                         ? std::get_if<entries::tree_changes>(&made->what)
                                         : nullptr;
