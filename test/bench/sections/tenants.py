@@ -1,0 +1,135 @@
+"""What tenants cost on three servers: idle ones, many light ones beside as many etcd clusters, and a neighbor that floods."""
+
+import contextlib
+import dataclasses
+import statistics
+import subprocess
+import time
+import urllib.request
+from collections.abc import Iterator, Sequence
+
+from comparison import processes
+from comparison.bench import Bench
+from comparison.ensembles import SIZE, ConclaveEnsemble, Ensemble, Member
+from comparison.figures import KEYS, ZNODES, Figure
+from comparison.lab import FLOOD, Lab
+from comparison.open_loop import run_workload
+from comparison.servers import free_port
+
+TEAM_COUNT, ETCD_CLUSTER_COUNT, IDLE_COUNT = 50, 5, 1000
+# The options of the flood after its operation, and whether it reads.
+FLOODS = {
+    "small writes": (FLOOD, False),
+    "writes of 500 kB": (("--connections", "16", "--payload", "500000", "--nodes", "16"), False),
+    "small reads": (FLOOD, True),
+    "reads of 500 kB": (("--connections", "16", "--payload", "500000", "--nodes", "16"), True),
+}
+
+
+class SharedEnsemble(ConclaveEnsemble):
+    """Each of the first tenants has both ports on every server."""
+
+    def __init__(self, lab: Lab, port_count: int) -> None:
+        super().__init__(Bench(lab.programs / "conclave-bench"), lab.directory / "servers", lab.programs / "conclaved")
+        self.ports = {(tenant, has_keys, number): free_port()
+                      for tenant in range(port_count) for has_keys in (False, True) for number in range(1, SIZE + 1)}
+
+    def configure(self, member: Member) -> None:
+        super().configure(member)
+        with open(member.directory / "zoo.cfg", "a", encoding="ascii") as configuration:
+            configuration.writelines(f"tenant.t{tenant}.{'etcd.' * has_keys}clientPort={port}\n"
+                                     for (tenant, has_keys, number), port in self.ports.items() if number == member.number)
+
+    def addresses(self, tenant: int, has_keys: bool) -> list[str]:
+        return [f"127.0.0.1:{self.ports[tenant, has_keys, each.number]}" for each in self.members]
+
+    def create_tenants(self, count: int) -> None:
+        leader = self.leader()
+        token = (leader.directory / "data/admin-token").read_text(encoding="ascii").strip()
+        for tenant in range(count):
+            request = urllib.request.Request(f"http://127.0.0.1:{leader.admin_port}/v1/tenants/t{tenant}", b'{"bytes": 8589934592}',
+                                             {"Authorization": f"Bearer {token}"})
+            urllib.request.urlopen(request).close()
+
+
+@contextlib.contextmanager
+def shared(lab: Lab, port_count: int) -> Iterator[SharedEnsemble]:
+    servers = SharedEnsemble(lab, port_count)
+    try:
+        servers.start_fresh()
+        yield servers
+    finally:
+        servers.stop()
+
+
+def cost(clusters: Sequence[Ensemble], seconds: float) -> tuple[float, float]:
+    """The percentage of a core during that time, and the resident MiB after it, of all their servers."""
+    pids = [each.process.pid for servers in clusters for each in servers.members]
+    before = sum(map(processes.cpu_seconds, pids))
+    time.sleep(seconds)
+    cpu = 100 * (sum(map(processes.cpu_seconds, pids)) - before) / seconds
+    return cpu, sum(processes.resident_kb(each)["VmRSS"] for each in pids) / 1024
+
+
+def idle_tenants(lab: Lab) -> Iterator[Figure]:
+    count, seconds = lab.scaled(IDLE_COUNT), lab.scaled(60)
+    with shared(lab, 0) as servers:
+        cpu_before, memory_before = cost([servers], seconds)
+        servers.create_tenants(count)
+        cpu, memory = cost([servers], seconds)
+    yield Figure("no tenants", "CPU", KEYS, cpu_before, "%")
+    yield Figure(f"{count:,} idle tenants", "CPU", KEYS, cpu, "%")
+    yield Figure(f"{count:,} idle tenants", "memory per tenant and server", KEYS, (memory - memory_before) * 1049 / count / SIZE, "kB")
+
+
+def team_figures(lab: Lab, system: str, clusters: Sequence[Ensemble], teams: Sequence[Sequence[str]]) -> Iterator[Figure]:
+    """Each team has the addresses of its servers. The cost is scaled to all teams."""
+    seconds, warm_up = lab.scaled(30), 10
+    with contextlib.ExitStack() as stack:
+        loads = [stack.enter_context(subprocess.Popen(
+            [lab.programs / "bench-production", "key-writes", "--servers", ",".join(each), "--rate", "20", "--payload", "500",
+             "--warm-up", "0", "--seconds", str(seconds + warm_up + 2), "--runs", "1"], stdout=subprocess.DEVNULL)) for each in teams]
+        time.sleep(warm_up)
+        cpu, memory = cost(clusters, seconds)
+    if any(each.returncode for each in loads):
+        raise SystemExit(f"a load on {system} has failed")
+    for quantity, value, unit in ("CPU", cpu, "%"), ("memory", memory, "MiB"):
+        yield Figure(f"{TEAM_COUNT} teams with 20 puts/s each", quantity, system, value * TEAM_COUNT / len(teams), unit)
+
+
+def light_teams(lab: Lab) -> Iterator[Figure]:
+    with contextlib.ExitStack() as stack:
+        labs = [dataclasses.replace(lab, directory=lab.directory / str(each)) for each in range(ETCD_CLUSTER_COUNT)]
+        clusters = [stack.enter_context(each.running("etcd", SIZE)) for each in labs]
+        yield from team_figures(lab, "etcd", clusters, [[f"127.0.0.1:{each.client_port}" for each in one.members] for one in clusters])
+    with shared(lab, TEAM_COUNT) as servers:
+        servers.create_tenants(TEAM_COUNT)
+        yield from team_figures(lab, KEYS, [servers], [servers.addresses(each, True) for each in range(TEAM_COUNT)])
+
+
+def neighbor_p99(lab: Lab, servers: SharedEnsemble, has_keys: bool) -> float:
+    lines = run_workload(lab.programs, "key-writes" if has_keys else "znode-writes", servers.addresses(0, has_keys), "--rate", 200,
+                         "--payload", 500, "--warm-up", 2, "--seconds", 2 * lab.seconds, "--runs", lab.repeat)
+    return statistics.median(each["write_ms_p99"] for each in lines if each["line"] == "total")
+
+
+def floods(lab: Lab) -> Iterator[Figure]:
+    for system, has_keys, operations in (ZNODES, False, ("set", "get")), (KEYS, True, ("etcd-put", "etcd-range")):
+        with shared(lab, 1 + len(FLOODS)) as servers:
+            servers.create_tenants(1 + len(FLOODS))
+            yield Figure("a neighbor that is idle", "write p99", system, neighbor_p99(lab, servers, has_keys), "ms")
+            for tenant, (label, (options, reads)) in enumerate(FLOODS.items(), 1):
+                with subprocess.Popen([lab.programs / "conclave-bench", "--servers", ",".join(servers.addresses(tenant, has_keys)),
+                                       "--operation", operations[reads], *options, "--seconds", "3600"]) as flood:
+                    p99 = neighbor_p99(lab, servers, has_keys)
+                    has_failed = flood.poll() is not None
+                    flood.kill()
+                if has_failed:
+                    raise SystemExit(f"the flood with {label} has ended early")
+                yield Figure(f"a neighbor that floods with {label}", "write p99", system, p99, "ms")
+
+
+def measure(lab: Lab) -> Iterator[Figure]:
+    yield from idle_tenants(lab)
+    yield from light_teams(lab)
+    yield from floods(lab)
