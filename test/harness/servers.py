@@ -175,10 +175,13 @@ class Server:
     def command(self, configuration):
         raise NotImplementedError
 
+    def written_settings(self):
+        return self.settings
+
     def write_configuration(self):
         configuration = os.path.join(self.directory, "zoo.cfg")
         with open(configuration, "w", encoding="utf-8") as file:
-            file.writelines(f"{key}={value}\n" for key, value in self.settings.items() if value is not None)
+            file.writelines(f"{key}={value}\n" for key, value in self.written_settings().items() if value is not None)
         return configuration
 
     def launch(self):
@@ -302,6 +305,12 @@ class Conclave(Server):
 
     def command(self, configuration):
         return [self.binary, configuration]
+
+    def written_settings(self):
+        if "CONCLAVE_TEST_TENANT" not in os.environ:
+            return self.settings
+        from harness import tenants  # It builds on this module.
+        return tenants.move_into_tenant(self)
 
     def write_configuration(self):
         """Many tests begin with only a majority, and a strict bootstrap would delay all others by 1.5 s.

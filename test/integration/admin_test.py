@@ -20,7 +20,7 @@ import urllib.parse
 
 from admin_endpoints import Answer, WithEndpoint
 from event_streams import Stream
-from harness import testbed
+from harness import tenants, testbed
 from harness.etcd.key_clients import keys_of, open_port
 from harness.testbed import LOOPBACK, TestCase, await_that, four_letter_word, free_port
 
@@ -700,6 +700,7 @@ class Metrics(WithEndpoint):
                        capture_output=True, timeout=60)
 
     def test_rules_and_dashboard_ask_for_metrics_that_exist(self):
+        tenants.create([self.server], "red")
         known = self.names() | {"up", "job", "synced_followers", "quorum_size", "conclave_follower_lag_transactions",
                                 "conclave_peer_up", "conclave_member_log_sync_seconds", "conclave_operations_total",
                                 "conclave_member_log_sync_recent_seconds",
@@ -713,7 +714,7 @@ class Metrics(WithEndpoint):
         self.assertGreater(len(expressions), 30)
         functions = {"rate", "increase", "sum", "by", "histogram_quantile", "instance", "le", "max", "topk", "server",
                      "operation", "prefix", "stage", "on", "method", "kind", "group_left", "ignoring", "without", "or",
-                     "time", "max_over_time"}
+                     "time", "max_over_time", "tenant"}
         for expression in expressions:
             bare = re.sub(r"\{[^}]*\}|\[[^\]]*\]|\"[^\"]*\"", "", expression)
             for name in set(re.findall(r"[a-zA-Z_]\w*", bare)) - functions:

@@ -98,6 +98,16 @@ class Views(WithConsole):
             "why": "slowest disk is that of server 1", "ensemble": "What this server knows",
             "configuration": "admin.tokenFile"}[view])
 
+    def test_tenants_are_listed_with_their_usage(self):
+        self.sign_in()
+        self.browser.run("ask('/v1/tenants/red', {method: 'POST', body: JSON.stringify({bytes: 3 << 20})})")
+        self.go("tenants")
+        self.browser.await_text("of 3 MiB")
+        self.assertRegex(self.browser.text("#view tbody"), r"default .*\nred .* 0 of 10,000")
+        self.browser.set_size(390, 844)
+        self.assert_fits("tenants", 390)
+        self.keep("tenants")
+
     def test_every_view_shows_what_there_is(self):
         page = self.browser
         await_that(lambda: page.text("#health") == "healthy", "health is shown")

@@ -116,7 +116,7 @@ class Folders(WithFolder):
         self.assertRegex(self.cert("list", "--connect-timeout", "100", expect=NOT_CONNECTED), r"root +valid")
 
 
-class Running(WithFolder):
+class WithServers(WithFolder):
     def start(self, hosts):
         for host in hosts:
             file = self.cluster / host / "conclave.cfg"
@@ -132,6 +132,8 @@ class Running(WithFolder):
     def may(self, credential, *words):
         return self.attempt("conclave", "--tls-certificate", credential, "--connect-timeout", "2000", *words)[0] == 0
 
+
+class Running(WithServers):
     def await_rights(self, credential, znodes, keys):
         """Of the paths and prefixes a and b. The server that answers may not have applied the last change yet."""
         def rights():

@@ -82,6 +82,9 @@ if(TARGET conclaved)
     conclave_interop_test(etcd-kubeadm 600 etcd/kubeadm_test.py $<TARGET_FILE:conclaved> ${scratch}/etcd-kubeadm)
     set_tests_properties(etcd-kubeadm PROPERTIES
         LABELS "interop;full" FIXTURES_REQUIRED "etcd-programs;kubernetes-programs" SKIP_RETURN_CODE 77)
+    conclave_interop_test(etcd-kubernetes-tenants 600 etcd/kubernetes_tenants_test.py $<TARGET_FILE:conclaved>)
+    set_tests_properties(etcd-kubernetes-tenants PROPERTIES
+        LABELS "interop;full" FIXTURES_REQUIRED kubernetes-programs SKIP_RETURN_CODE 77)
     # Two at once would each compile the packages that they share.
     foreach(group client storage failover)
         conclave_interop_test(etcd-go-${group} 1500 etcd/go_test.py $<TARGET_FILE:conclaved> ${scratch}/etcd-go ${group})
@@ -89,11 +92,23 @@ if(TARGET conclaved)
     endforeach()
 
     # Whole applications, and the test suites of other clients (applications/README.md). They have short timeouts of their own.
-    foreach(name IN ITEMS clickhouse client-suites etcd-node hbase jetcd kafka kafka-takeover node patroni pulsar solr vault)
+    foreach(name IN ITEMS clickhouse client-suites etcd-node hbase jetcd kafka kafka-takeover kafka-tenants node patroni pulsar solr vault)
         string(REPLACE "-" "_" script ${name})
         conclave_interop_test(application-${name} 1800
             applications/${script}_test.py $<TARGET_FILE:conclaved> ${scratch}/application-${name})
         set_tests_properties(application-${name} PROPERTIES LABELS "application;full" PROCESSORS 2 SKIP_RETURN_CODE 77)
+    endforeach()
+
+    # The same judges inside a tenant, beside a neighbor that fills its quota (harness/tenants.py).
+    function(conclave_tenant_test name script)
+        conclave_interop_test(tenant-${name} 400 ${script} ${ARGN})
+        set_tests_properties(tenant-${name} PROPERTIES ENVIRONMENT CONCLAVE_TEST_TENANT=1 SKIP_RETURN_CODE 77)
+    endfunction()
+    conclave_tenant_test(differential differential.py --conclaved $<TARGET_FILE:conclaved>)
+    conclave_tenant_test(etcd-differential etcd/differential.py --conclaved $<TARGET_FILE:conclaved>)
+    foreach(script IN ITEMS kazoo c_client curator zkcli etcd/etcdctl etcd/python etcd/auth)
+        string(REGEX REPLACE "[/_]" "-" name ${script})
+        conclave_tenant_test(${name} ${script}_test.py $<TARGET_FILE:conclaved> ${scratch}/tenant-${name})
     endforeach()
 
     set_tests_properties(interop-curator interop-admin-server interop-audit interop-monitors PROPERTIES SKIP_RETURN_CODE 77)
