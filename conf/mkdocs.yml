@@ -30,6 +30,7 @@ nav:
       - docs/deploy.md
       - docs/kubernetes.md
       - docs/secure.md
+      - docs/tenants.md
       - docs/applications.md
   - Migrate:
       - docs/migration.md
