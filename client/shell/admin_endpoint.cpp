@@ -171,6 +171,12 @@ server_identity identity_in(std::string_view answer) {
         line_value(answer, "Server"), line_value(answer, "Admin"), line_value(answer, "Tenant")};
 }
 
+void learn_tenant(shell& in) {
+    if (in.tenant().empty()) {
+        static_cast<void>(search_endpoints(in));
+    }
+}
+
 outcome<http_address> find_admin_endpoint(shell& in) {
     if (!in.chosen().admin.empty()) {
         return parse_admin_endpoint(in.chosen().admin);

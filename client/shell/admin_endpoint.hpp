@@ -39,6 +39,9 @@ struct server_identity {
 /// can be reached from here.
 [[nodiscard]] std::vector<http_address> find_admin_endpoints(shell& in);
 
+/// Asks the servers which tenant their port selects, as the search for an endpoint does.
+void learn_tenant(shell& in);
+
 /// Gets a JSON object, with the token of the first line of `token_file` ("": none). HTTPS uses
 /// the shell's options for TLS. The request is about the shell's tenant.
 [[nodiscard]] outcome<nlohmann::ordered_json> ask_admin(

@@ -58,6 +58,7 @@ void add_connection_options(CLI::App& app, raw_options& to) {
            to.chosen.tenant,
            "Work in this tenant. With the folder of conclaved init, the operator is its root"
     )
+        ->check([](const std::string& name) { return name.empty() ? "the name is empty" : ""; })
         ->type_name("NAME");
     app.add_option(
            "--timeout",

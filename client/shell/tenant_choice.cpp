@@ -27,7 +27,7 @@ std::string transient_credential(const std::string& cluster, const std::string& 
             "cannot keep the credential of tenant {}: {}", tenant, std::strerror(errno)
         )};
     }
-    return fmt::format("/proc/self/fd/{}", descriptor);
+    return fmt::format("/proc/{}/fd/{}", ::getpid(), descriptor); // also for `conclaved backup`
 }
 
 outcome<> check_tenant(shell& in) {

@@ -276,7 +276,8 @@ std::string_view sentence_for(errc code) {
     case errc::new_config_no_quorum:
         return "no quorum of the new configuration is connected and up to date";
     case errc::quota_exceeded:
-        return "quota exceeded; use listquota to show it";
+        return "quota exceeded; use listquota to show it, or tenant list for the limits of a "
+               "tenant";
     case errc::throttled:
         return "the server is overloaded; try again later";
     default:
@@ -303,7 +304,8 @@ std::string describe_error(const std::error_code& error) {
                "enough, the request may or may not have been executed";
     }
     if (error.category().name() == std::string_view{"asio.ssl.stream"}) {
-        return "the server closed the connection during the TLS handshake; is this its TLS port?";
+        return "the server closed the connection during the TLS handshake; is this its TLS port, "
+               "and does the tenant of the certificate exist?";
     }
     const std::string message = error.message();
     if (message.find("alert certificate required") != std::string::npos) {

@@ -69,6 +69,7 @@ applied_state::apply(const zab::entry& next, tree::change_listener& listener) {
     }
     if (history_.has_just_jumped()) {
         change_each_tenant([this](tenant_state& each) {
+            each.znodes.jump_after_restore(history_.restore_epoch());
             each.keys.jump_after_restore(history_.restore_epoch());
         });
     }
@@ -86,7 +87,8 @@ result<write_result, misfit> applied_state::apply_of_tenants(const zab::entry& n
         return undecodable();
     }
     if (const auto* const change = std::get_if<entries::tenant_change>(&*action)) {
-        if (const auto made = directory_.apply(*change); made.is == tenants::outcome::done) {
+        if (const auto made = directory_.apply(next.at, *change);
+            made.is == tenants::outcome::done) {
             directory_.find(change->name) != nullptr ? add_tenant(made.on)
                                                      : void(others_.erase(made.on));
         }
@@ -113,6 +115,13 @@ void applied_state::save(const replica::history_row& row) {
         each.keys.save();
     });
     history_.save(row);
+}
+
+tenant_state* applied_state::find_tenant(bytes_view name) {
+    const tenants::record* const listed = directory_.find(name);
+    return listed != nullptr        ? &others_.at(listed->id).state
+           : name == default_tenant ? &default_
+                                    : nullptr;
 }
 
 void applied_state::change_each_tenant(function_ref<void(tenant_state&)> change) {

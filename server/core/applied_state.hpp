@@ -72,6 +72,11 @@ public:
 
     [[nodiscard]] const kv::state& keys() const { return default_.keys; }
 
+    /// Null if there is none of that name, which may be `default`.
+    [[nodiscard]] tenant_state* find_tenant(bytes_view name);
+
+    [[nodiscard]] const tenants::directory& listed_tenants() const { return directory_; }
+
     /// True if there are tenants other than `default`.
     [[nodiscard]] bool has_tenants() const { return !others_.empty(); }
 

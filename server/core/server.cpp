@@ -108,6 +108,14 @@ const etcd::service* server::etcd_of(std::uint32_t connection) const {
     return own != nullptr ? &own->etcd() : nullptr;
 }
 
+void server::on_password_result(const kv::password_result& done, instant now) {
+    if (done.tenant == tenant_id{}) {
+        etcd_.on_password_result(done, now);
+    } else if (tenants::tenant* const own = tenants_.wake(done.tenant)) {
+        own->etcd().on_password_result(done, now);
+    }
+}
+
 tenants::etcd_port_work server::take_etcd_port_work() {
     etcd_port_work_.passwords.append_range(etcd_.take_password_tasks());
     etcd_port_work_.snapshots.append_range(etcd_.take_snapshot_calls());

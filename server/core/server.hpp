@@ -65,6 +65,8 @@ public:
     [[nodiscard]] etcd::service* etcd_of(std::uint32_t connection);
     [[nodiscard]] const etcd::service* etcd_of(std::uint32_t connection) const;
 
+    void on_password_result(const kv::password_result& done, conclave::replica::instant now);
+
     /// Of all tenants. To be called after `take_outputs`.
     [[nodiscard]] tenants::etcd_port_work take_etcd_port_work();
 

@@ -71,6 +71,22 @@ void check_ephemerals(const tree::tree& nodes, const rows::write_buffer& tables)
     }
 }
 
+void add(state_facts& to, const state_facts& more) {
+    to.node_count += more.node_count;
+    to.data_size += more.data_size;
+    to.session_count += more.session_count;
+    to.ephemeral_count += more.ephemeral_count;
+    if (more.keys) {
+        kv::row_facts& keys = to.keys ? *to.keys : to.keys.emplace(kv::row_facts{.revision = 1});
+        keys.key_count += more.keys->key_count;
+        keys.live_size += more.keys->live_size;
+        keys.change_count += more.keys->change_count;
+        keys.lease_count += more.keys->lease_count;
+    }
+}
+
+} // namespace
+
 state_facts check_tenant(const tenant_state& state) {
     const tree::tree& nodes = state.znodes.nodes();
     const std::int64_t node_row_count = count_whole_nodes(state.rows);
@@ -98,8 +114,6 @@ state_facts check_tenant(const tenant_state& state) {
     return found;
 }
 
-} // namespace
-
 state_facts check_state(rows::table_reader& tables) {
     rows::write_buffer rows{tables};
     if (const std::optional<bytes_view> row = tables.get(table::meta, replica::history_key); !row) {
@@ -111,10 +125,12 @@ state_facts check_state(rows::table_reader& tables) {
     if (!tables.get(table::meta, "hash_seed")) {
         return {}; // the state is new
     }
-    std::vector<state_facts> all;
-    state.for_each_tenant([&](const tenant_state& each) { all.push_back(check_tenant(each)); });
-    all.front().digest = state.digest();
-    return all.front();
+    std::optional<state_facts> sum;
+    state.for_each_tenant([&](const tenant_state& each) {
+        sum ? add(*sum, check_tenant(each)) : void(sum = check_tenant(each));
+    });
+    sum.value().digest = state.digest();
+    return *sum;
 }
 
 } // namespace conclave::core

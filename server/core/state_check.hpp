@@ -9,7 +9,9 @@
 
 namespace conclave::core {
 
-/// The counts are those of the tenant `default`.
+struct tenant_state;
+
+/// The counts are sums over all tenants; the revisions are those of `default`.
 struct state_facts {
     std::int64_t node_count = 0;
     std::int64_t data_size = 0;
@@ -24,5 +26,8 @@ struct state_facts {
 /// because the digest is that of the state after them.
 /// @throws rows::corrupt_state
 [[nodiscard]] state_facts check_state(rows::table_reader& tables);
+
+/// The same for one tenant, but the result has no digest.
+[[nodiscard]] state_facts check_tenant(const tenant_state& state);
 
 } // namespace conclave::core

@@ -69,8 +69,9 @@ public:
         , at_(which.behind)
         , last_(which.last)
         , content_(
-              which.has_keys ? archive::history_content::changes_of_keys
-                             : archive::history_content::changes_of_znodes
+              which.has_tenants ? archive::history_content::changes_of_tenants
+              : which.has_keys  ? archive::history_content::changes_of_keys
+                                : archive::history_content::changes_of_znodes
           ) {}
 
     result<bool, store::store_error> next(bytes& out) {

@@ -44,10 +44,7 @@ std::string etcd_port::open(const configuration::settings& configured) {
     }
     watch_health(replica_.etcd());
     passwords_.emplace(loop_.context(), options.bcrypt_cost, [this](const auto& done) {
-        const replica::instant now = loop_.begin_input();
-        if (etcd::service* const own = replica_.etcd_of(done.of.connection)) {
-            own->on_password_result(done, now);
-        }
+        replica_.on_password_result(done, loop_.begin_input());
     });
     loop_.set_other_clients([this] { return has_clients_; });
     loop_.set_call_receiver(std::bind_front(&etcd_port::deliver, this));
@@ -145,13 +142,16 @@ void etcd_port::observe(std::span<const kv::call_output> answers) {
 
 // ---- the calls of clients ----
 
-bool etcd_port::on_open(std::uint32_t connection, bytes_view tenant, bytes_view peer) {
+bool etcd_port::on_open(
+    std::uint32_t connection, bytes_view tenant, bytes_view peer, bool is_encrypted
+) {
     if (tenant.empty()) {
         return true;
     }
     const bool is_admitted = replica_.open_calls(tenant, connection, peer, loop_.begin_input());
     if (is_admitted) {
         watch_health(*replica_.etcd_of(connection));
+        replica_.etcd_of(connection)->limit_client_urls(connection, is_encrypted);
     }
     return is_admitted;
 }

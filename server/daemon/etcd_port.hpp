@@ -44,8 +44,9 @@ public:
     [[nodiscard]] console_calls* console() { return is_open() ? &console_calls_ : nullptr; }
 
 private:
-    [[nodiscard]] bool
-    on_open(std::uint32_t connection, bytes_view tenant, bytes_view peer) override;
+    [[nodiscard]] bool on_open(
+        std::uint32_t connection, bytes_view tenant, bytes_view peer, bool is_encrypted
+    ) override;
     [[nodiscard]] bool wants_call(const kv::call& what) const override;
     [[nodiscard]] bool wants_message(kv::call_id from) const override;
     std::size_t begin(std::span<const kv::call> calls) override;

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
 #include "conclave/log_line.hpp"
@@ -24,7 +25,8 @@ void etcd_snapshots::after_batch(
         if (own == nullptr && listed.contains(each.connection)) {
             continue; // its tenant was deleted, and the port closes the connection
         }
-        if (transfers_.size() == count_max && !try_make_room(each)) {
+        const tenant_id tenant = own != nullptr ? own->id() : tenant_id{};
+        if (transfers_.size() == count_max && !try_make_room(each, tenant)) {
             answers.push_back({each, {}, nullptr, kv::error::too_many_requests});
             continue;
         }
@@ -33,7 +35,6 @@ void etcd_snapshots::after_batch(
         const bool counts =
             own == nullptr &&
             admin::counts_as_backup(server_, admin::backup_content::keys, server_.is_serving());
-        const tenant_id tenant = own != nullptr ? own->id() : tenant_id{};
         await_checkpoint(
             each, transfers_[each] = {server_.last_applied(), now, now, counts, tenant}
         );
@@ -42,8 +43,8 @@ void etcd_snapshots::after_batch(
     output_.clear();
 }
 
-/// Ends a transfer whose client has stalled, or one of a connection that has many.
-bool etcd_snapshots::try_make_room(kv::call_id newcomer) {
+/// Ends a transfer whose client has stalled, or one of a tenant or connection that has many.
+bool etcd_snapshots::try_make_room(kv::call_id newcomer, tenant_id of_newcomer) {
     constexpr std::chrono::seconds silence_max{5};
     const auto now = std::chrono::steady_clock::now();
     std::optional<kv::call_id> stalled;
@@ -54,7 +55,17 @@ bool etcd_snapshots::try_make_room(kv::call_id newcomer) {
             stalled = id;
         }
     }
-    const auto yielding = stalled ? stalled : shares.yielding_to(newcomer, 1);
+    const auto count_of = [this](tenant_id tenant) {
+        return std::ranges::count(transfers_ | std::views::values, tenant, &download::tenant);
+    };
+    const auto& [greediest, of_greediest] =
+        *std::ranges::max_element(transfers_, {}, [&](const auto& each) {
+            return count_of(each.second.tenant);
+        });
+    const bool is_unfair = count_of(of_greediest.tenant) > count_of(of_newcomer) + 1;
+    const auto yielding = stalled     ? stalled
+                          : is_unfair ? greediest
+                                      : shares.yielding_to(newcomer, 1);
     if (yielding) {
         output_.push_back({*yielding, {}, nullptr, kv::error::too_many_requests});
         transfers_.erase(*yielding);

@@ -55,7 +55,7 @@ private:
         std::optional<kv::call_output> last_message{};
     };
 
-    [[nodiscard]] bool try_make_room(kv::call_id newcomer);
+    [[nodiscard]] bool try_make_room(kv::call_id newcomer, tenant_id of_newcomer);
     void await_checkpoint(kv::call_id id, download& which);
     void open(kv::call_id id);
     void read_more(kv::call_id id, download& which);

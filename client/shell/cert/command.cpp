@@ -243,7 +243,8 @@ outcome<> renew(shell& in, const cluster_folder& cluster, const request& asked) 
         return failed_as(
             exit_code::no_node,
             fmt::format(
-                "{} has no certificate from this cluster's CAs that could be renewed: see {} list",
+                "{} has no certificate from this cluster's CAs that could be renewed: see {} list. "
+                "That of a tenant needs --tenant",
                 text::printable(asked.target),
                 own_command(in)
             )
@@ -289,7 +290,8 @@ outcome<records> records_to_revoke(shell& in, const cluster_folder& cluster, con
         return failed_as(
             exit_code::no_node,
             fmt::format(
-                "there is no certificate named \"{}\": see {} list",
+                "there is no certificate named \"{}\": see {} list. That of a tenant needs "
+                "--tenant",
                 text::printable(asked.target),
                 own_command(in)
             )

@@ -51,6 +51,12 @@ void add_tls_files(std::vector<std::string>& words, const client::tls_files& fil
     }
 }
 
+void add_tenant(std::vector<std::string>& words, const std::string& tenant) {
+    if (!tenant.empty() && !has_option(words, {"--tenant"})) {
+        words.insert(words.end(), {"--tenant", tenant});
+    }
+}
+
 } // namespace
 
 /// Tells it where the admin endpoint is, unless the user does.
@@ -78,7 +84,9 @@ outcome<> backup(shell& in, const arguments& given) {
 }
 
 outcome<> restore(shell& in, const arguments& given) {
-    return run_server_program(in, "restore", given.words());
+    std::vector<std::string> words = given.words();
+    add_tenant(words, in.chosen().tenant);
+    return run_server_program(in, "restore", words);
 }
 
 outcome<> doctor(shell& in, const arguments& given) {

@@ -297,6 +297,9 @@ outcome<> why(shell& in, const arguments& given) {
         return unexpected{target.error()};
     }
     const auto written = given.value("a");
+    if (written || !in.chosen().admin.empty()) {
+        learn_tenant(in);
+    }
     const auto at = written ? parse_admin_endpoint(*written) : find_admin_endpoint(in);
     if (!at) {
         return unexpected{at.error()};

@@ -258,12 +258,11 @@ bool prefix_budgets::has_tenant_rates() const {
     return set.read_rate > 0 || set.write_rate > 0 || set.byte_rate > 0;
 }
 
-/// Requests without a name, such as pings, stay free.
 void prefix_budgets::for_each_with_rates(
     bytes_view name, function_ref<void(budget_map::value_type&)> visit
 ) {
     for_each_covering(name, visit);
-    if (!name.empty() && has_tenant_rates()) {
+    if (has_tenant_rates()) {
         visit(tenant_->rates);
     }
 }

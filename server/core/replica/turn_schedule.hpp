@@ -38,6 +38,8 @@ public:
     /// connection in each batch, and share the limits for writes in flight and for reads.
     void set_crowded(bool is_crowded) { is_crowded_ = is_crowded; }
 
+    [[nodiscard]] bool is_crowded() const { return is_crowded_; }
+
     /// The next write of the tenant must wait. `load`: see `write_pipeline::load_of`.
     [[nodiscard]] bool has_tenant_enough(std::size_t load, bool is_light) const {
         return is_crowded_ && load >= limits_.shared_write_size_max / (is_light ? 1 : 2);

@@ -1,6 +1,7 @@
 #include "server/core/tenants/directory.hpp"
 
 #include "server/core/rows/checked_row.hpp"
+#include "server/core/zookeeper/service/tenant_zxids.hpp"
 
 #include <conclave/signature.hpp>
 
@@ -64,7 +65,7 @@ directory::directory(rows::write_buffer& rows) : rows_(rows) {
     });
 }
 
-directory::effect directory::apply(const tenant_change& what) {
+directory::effect directory::apply(zxid at, const tenant_change& what) {
     const record* const known = find(what.name);
     if (what.what != tenant_change::verb::create && known == nullptr) {
         return {outcome::not_found};
@@ -89,8 +90,12 @@ directory::effect directory::apply(const tenant_change& what) {
     if (has_crossed_timeouts(next)) {
         return {outcome::crossed_timeouts};
     }
-    newest_ = std::max(newest_, next.id);
-    rows_.put(table::tenant, key_of_newest(), rows::encode_checked(newest_));
+    if (known == nullptr) {
+        newest_ = next.id;
+        rows_.put(table::tenant, key_of_newest(), rows::encode_checked(newest_));
+        rows::write_buffer own{rows_, next.id};
+        zookeeper::tenant_zxids{at}.write(own);
+    }
     write(next);
     return {outcome::done, (by_name_[what.name] = std::move(next)).id};
 }

@@ -49,7 +49,7 @@ public:
         tenant_id on{};
     };
 
-    [[nodiscard]] effect apply(const entries::tenant_change& what);
+    [[nodiscard]] effect apply(zxid at, const entries::tenant_change& what);
 
     /// Precondition: it is among `deleted`, and has no rows left.
     void forget(tenant_id which);

@@ -63,7 +63,10 @@ void router::take_outputs(const outputs& into) {
         std::vector<kv::call_output> own; // the service looks through all of them
         each->etcd().take_outputs(own);
         std::ranges::move(own, std::back_inserter(into.calls));
-        into.for_etcd_port.passwords.append_range(each->etcd().take_password_tasks());
+        for (kv::password_task& task : each->etcd().take_password_tasks()) {
+            task.tenant = each->id();
+            into.for_etcd_port.passwords.push_back(std::move(task));
+        }
         into.for_etcd_port.snapshots.append_range(each->etcd().take_snapshot_calls());
     }
     into.clients.append_range(std::exchange(closings_, {}));

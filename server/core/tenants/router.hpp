@@ -67,6 +67,8 @@ public:
     /// The same for a caller that gives it an input.
     [[nodiscard]] tenant* wake(bytes_view name);
 
+    [[nodiscard]] tenant* wake(tenant_id which) { return roster_.wake(which); }
+
 private:
     /// The entry that is being applied, as its service reads it.
     struct unwrapped_entry {

@@ -88,7 +88,7 @@ outcome router::apply_change(const zab::entry& committed) {
         return outcome::not_found; // the write of a deleted tenant
     }
     host_.require_version(replica::peer_version_of_tenants);
-    const directory::effect made = directory_.apply(*change);
+    const directory::effect made = directory_.apply(committed.at, *change);
     if (made.is != outcome::done) {
         return made.is;
     }

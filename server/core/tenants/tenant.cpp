@@ -1,6 +1,7 @@
 #include "server/core/tenants/tenant.hpp"
 
 #include "server/core/access/decision.hpp"
+#include "server/core/etcd/service/member_list.hpp"
 
 #include <algorithm>
 
@@ -32,12 +33,10 @@ etcd::key_settings key_settings(
     made.unchecked_calls.clear();
     made.lock_size_max /= memory_share;
     made.delayed_size_max /= memory_share;
+    // Without TLS, no certificate could select the tenant.
+    std::erase_if(made.client_urls, std::not_fn(etcd::is_encrypted_url));
     if (const auto own = of_server.client_urls.find(name); own != of_server.client_urls.end()) {
-        made.client_urls = own->second;
-    } else { // without TLS, no certificate could select the tenant
-        std::erase_if(made.client_urls, [](const bytes& each) {
-            return !each.starts_with("https://") && !each.starts_with("unixs:");
-        });
+        made.client_urls.append_range(own->second);
     }
     return made;
 }

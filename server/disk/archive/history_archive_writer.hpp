@@ -19,6 +19,7 @@ enum class history_content : std::int32_t {
     changes_of_znodes = 1,
     /// Also writes of etcd clients. Programs that cannot apply them refuse this version.
     changes_of_keys = 2,
+    changes_of_tenants = 3,
 };
 
 /// Appends to a stream. Each checksum continues the one before it, so a missing, repeated or moved

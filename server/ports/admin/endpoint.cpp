@@ -171,6 +171,9 @@ endpoint::refuse(const http_request& head, const route_table::match& to) const {
         note_refusal(head, {}, "adminAuth");
         return refusal_of(verdict::not_authenticated, token_file, settings_.access);
     }
+    if (head.parameter("tenant") == bytes_view{}) {
+        return problem(400, "the parameter tenant is empty: name a tenant, or omit it");
+    }
     if (!try_enter_tenant(*by, head, *to.found)) {
         note_refusal(head, by->who, "adminRequest");
         const bool is_anonymous = by->is == role::anybody && head.certified_tenant.empty();
@@ -181,7 +184,8 @@ endpoint::refuse(const http_request& head, const route_table::match& to) const {
     if (!by->tenant.empty() && !is_offered_to_tenants(*to.found)) {
         return problem(
             403,
-            "this request is not available within a tenant: an operator can make it without one"
+            "this request is about the whole cluster or the tenant default, so no other tenant can "
+            "make it"
         );
     }
     const verdict decided = authorize(

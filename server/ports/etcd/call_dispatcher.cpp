@@ -12,7 +12,9 @@ namespace conclave::etcd {
 
 void call_dispatcher::on_open(const connection_pointer& added, std::uint64_t seen_count) {
     connections_.emplace(added->number(), added);
-    if (!replica_.on_open(added->number(), added->tenant(), added->peer_text())) {
+    if (!replica_.on_open(
+            added->number(), added->tenant(), added->peer_text(), added->is_encrypted()
+        )) {
         added->cut_off();
     } else if (when_closed_) {
         added->stop();

@@ -15,8 +15,12 @@ public:
 
     /// `tenant`: the one that the connection has selected; empty: `default`.
     /// @return false if the connection must be closed; `on_closed` follows all the same
-    [[nodiscard]] virtual bool
-    on_open(std::uint32_t /*connection*/, bytes_view /*tenant*/, bytes_view /*peer*/) {
+    [[nodiscard]] virtual bool on_open(
+        std::uint32_t /*connection*/,
+        bytes_view /*tenant*/,
+        bytes_view /*peer*/,
+        bool /*is_encrypted*/
+    ) {
         return true;
     }
 

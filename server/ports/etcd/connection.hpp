@@ -82,6 +82,8 @@ public:
 
     [[nodiscard]] bytes_view tenant() const { return socket_.tenant(); }
 
+    [[nodiscard]] bool is_encrypted() const { return socket_.is_encrypted(); }
+
     /// The encoded `kv::caller` that the client certificate names; empty if there is none.
     [[nodiscard]] bytes_view certified_user() const { return certified_user_; }
 

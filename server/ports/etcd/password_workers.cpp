@@ -25,7 +25,7 @@ kv::password_result work_on(const kv::password_task& task, int cost, verified_pa
     bytes hash;
     const bool has_run =
         contain("hashing a password", [&] { hash = hash_for(task, cost, verified); });
-    return {task.of, has_run ? std::move(hash) : bytes{}, !has_run};
+    return {task.of, has_run ? std::move(hash) : bytes{}, !has_run, task.tenant};
 }
 
 } // namespace

@@ -31,6 +31,7 @@ struct restore_order {
     maintenance::restore_target target;
     std::string subtree;
     std::string file;
+    std::string tenant;
     std::optional<std::int64_t> skipped_revision_count;
 };
 
@@ -66,7 +67,9 @@ int extract_subtree(const restore_order& order) {
     result<maintenance::extraction_report, std::string> report = unexpected{std::string{}};
     const auto write = [&](std::ostream& to) {
         const progress_display display;
-        report = maintenance::extract_subtree(order.backup, order.target, order.subtree, to);
+        report = maintenance::extract_subtree(
+            order.backup, order.target, order.subtree, to, order.tenant
+        );
         return report.has_value();
     };
     const bool is_file = order.file != "-";
@@ -153,6 +156,15 @@ void add_options(CLI::App& to, restore_order& order) {
         order.file,
         "With --subtree: the file to write, or - for standard output"
     );
+    add_option(
+        to,
+        "--tenant",
+        "NAME",
+        order.tenant,
+        "With --subtree: the tenant that has it. To restore a whole tenant, use conclave tenant "
+        "load"
+    )
+        ->needs(subtree);
     subtree->needs(file)->excludes(directory);
     file->needs(subtree);
 }

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 namespace conclave::maintenance {
 
@@ -138,6 +139,23 @@ result<std::unique_ptr<backup_state>, std::string> backup_state::load_file(
     std::unique_ptr<backup_state> state{new backup_state{*std::move(opened)}};
     state->snapshot_file_ = file.string();
     return state;
+}
+
+result<core::tenant_state*, std::string>
+backup_state::find_tenant(bytes_view name, bytes_view option) {
+    core::applied_state& all = replaying_.state();
+    if (auto* const found =
+            all.find_tenant(name.empty() && !all.has_tenants() ? default_tenant : name)) {
+        return found;
+    }
+    std::vector<bytes_view> names{default_tenant};
+    names.append_range(all.listed_tenants().all() | std::views::keys);
+    return unexpected{fmt::format(
+        "as of zxid 0x{:x}, the backup holds these tenants: {}. Choose one with {}",
+        all.last_applied().at.value,
+        fmt::join(names, ", "),
+        option
+    )};
 }
 
 /// Applies the logs up to `end`.

@@ -46,6 +46,11 @@ public:
 
     [[nodiscard]] const core::applied_state& state() const { return replaying_.state(); }
 
+    /// Without a name, it is `default` if the backup has no other tenant.
+    /// @return otherwise a sentence that lists the tenants, and advises `option`
+    [[nodiscard]] result<core::tenant_state*, std::string>
+    find_tenant(bytes_view name, bytes_view option);
+
     [[nodiscard]] const std::string& snapshot_file() const { return snapshot_file_; }
 
     [[nodiscard]] std::int64_t replayed_count() const { return replayed_count_; }

@@ -16,7 +16,7 @@ namespace {
 using archive::history_magic;
 
 constexpr auto newest_version =
-    static_cast<std::int32_t>(archive::history_content::changes_of_keys);
+    static_cast<std::int32_t>(archive::history_content::changes_of_tenants);
 
 /// One pass over one stream.
 class history_archive_reader {

@@ -25,7 +25,7 @@ public:
     /// @throws rows::corrupt_state
     [[nodiscard]] result<void, std::string> apply(const zab::entry& next);
 
-    [[nodiscard]] const core::applied_state& state() const { return state_; }
+    [[nodiscard]] auto& state(this auto& self) { return self.state_; }
 
     /// Saves what was applied, as reaching as far as `row` says.
     [[nodiscard]] result<void, std::string> save(const replica::history_row& row);

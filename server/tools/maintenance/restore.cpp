@@ -92,8 +92,10 @@ result<restore_report, std::string> write_checkpoint(
     report.time_ms = state.history().time_ms;
     report.goes_on_behind = row.applied.at.at;
     report.digest = digest_text(sum.high, sum.low);
-    report.node_count = state.nodes().node_count() - 1;
-    report.key_count = state.keys().key_count();
+    state.for_each_tenant([&](const core::tenant_state& each) {
+        report.node_count += each.znodes.nodes().node_count() - 1;
+        report.key_count += each.keys.key_count();
+    });
     report.note = from.note();
     if (auto saved = from.save(row); !saved) {
         return unexpected{saved.error()};

@@ -91,22 +91,27 @@ private:
 };
 
 result<extraction_report, std::string>
-write_subtree(const backup_state& from, const bytes& root, std::ostream& to) {
+write_subtree(backup_state& from, bytes_view tenant, const bytes& root, std::ostream& to) {
     const core::applied_state& state = from.state();
-    if (!state.nodes().find(root)) {
+    const auto chosen = from.find_tenant(tenant, "--tenant");
+    if (!chosen) {
+        return unexpected{chosen.error()};
+    }
+    const tree::tree& nodes = (*chosen)->znodes.nodes();
+    if (!nodes.find(root)) {
         return unexpected{fmt::format(
             "the backup holds no node {} as of zxid 0x{:x}", root, state.last_applied().at.value
         )};
     }
     subtree_file_writer file{to, root};
-    const subtree_walk written{state.nodes(), root, file};
+    const subtree_walk written{nodes, root, file};
     file.finish();
     to.flush();
     if (!to) {
         return unexpected{std::string{"cannot write the subtree: the disk may be full"}};
     }
     extraction_report report = written.report();
-    report.key_count = state.keys().key_count();
+    report.key_count = (*chosen)->keys.key_count();
     report.at = state.last_applied().at;
     report.time_ms = state.history().time_ms;
     report.note = from.note();
@@ -119,7 +124,8 @@ result<extraction_report, std::string> extract_subtree(
     const std::filesystem::path& backup,
     const backup_target& target,
     const bytes& root,
-    std::ostream& to
+    std::ostream& to,
+    bytes_view tenant
 ) {
     if (!path::is_valid(root)) {
         return unexpected{fmt::format("\"{}\" is no path of a node", root)};
@@ -137,7 +143,7 @@ result<extraction_report, std::string> extract_subtree(
             return unexpected{scratch.error()};
         }
         const auto state = backup_state::build(*opened, target, scratch->path() / "state");
-        return state ? write_subtree(**state, root, to)
+        return state ? write_subtree(**state, tenant, root, to)
                      : result<extraction_report, std::string>{unexpected{state.error()}};
     } catch (const rows::corrupt_state& problem) {
         return unexpected{std::string{problem.what()}};

@@ -30,7 +30,8 @@ struct extraction_report {
     const std::filesystem::path& backup,
     const backup_target& target,
     const bytes& root,
-    std::ostream& to
+    std::ostream& to,
+    bytes_view tenant = {}
 );
 
 [[nodiscard]] std::string to_text(const extraction_report& report);

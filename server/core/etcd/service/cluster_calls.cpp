@@ -115,6 +115,9 @@ void key_calls::list_members(kv::call_id for_whom, server_id added) {
             all.correct_last(own_name(), settings_.client_urls);
         }
     }
+    if (const auto way = is_encrypted_.find(for_whom.connection); way != is_encrypted_.end()) {
+        all.keep_client_urls(way->second);
+    }
     answer(for_whom, added == server_id{} ? all.encode() : all.encode_addition(added));
 }
 

@@ -13,6 +13,9 @@ replica::prefix_budgets::claim delayed_calls::claim_of(const kv::call& what) {
     kv::for_each_operation(what.what, what.request, [&](const auto& operation, std::size_t size) {
         made.add(operation.key, operation.is_change, size);
     });
+    if (made.prefix().empty() && kv::is_write(what.what) && what.what != kv::method::txn) {
+        made.add({}, true, what.request.size()); // only the rates of a tenant cover it
+    }
     return made;
 }
 

@@ -123,6 +123,15 @@ public:
     /// The ids that etcd clients see follow from it.
     void set_cluster(const cluster_id& cluster);
 
+    void limit_client_urls(std::uint32_t connection, bool is_encrypted) {
+        is_encrypted_[connection] = is_encrypted;
+    }
+
+    void on_connection_closed(std::uint32_t connection) {
+        turns().close(connection);
+        is_encrypted_.erase(connection);
+    }
+
     /// This server serves in a new epoch.
     void begin_epoch(epoch begun, const cluster_id& cluster, time_point now);
 
@@ -268,6 +277,7 @@ private:
     std::uint64_t cluster_ = 0;
     std::uint64_t own_number_ = 0;
     std::map<server_id, bytes> introductions_;
+    std::map<std::uint32_t, bool> is_encrypted_; ///< by connection; see `limit_client_urls`
     call_turns turns_{
         schedule_, host_.profile(), host_.time_of_input(), [this](std::uint32_t connection) {
             reads_.take_turn(connection, header());

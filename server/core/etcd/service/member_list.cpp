@@ -83,6 +83,15 @@ void member_list::correct_last(bytes name, const std::vector<bytes>& client_urls
     }
 }
 
+void member_list::keep_client_urls(bool are_encrypted) {
+    for (kv::member& each : members_) {
+        std::erase_if(each.client_urls, [&](const kv::text_view& listed) {
+            const auto [url] = listed;
+            return is_encrypted_url(url) != are_encrypted;
+        });
+    }
+}
+
 /// As in etcd, the members are in the order of their ids, if those are etcd's.
 bytes member_list::encode() const {
     kv::member_list_response all{{}, members_};

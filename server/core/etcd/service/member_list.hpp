@@ -20,6 +20,10 @@ namespace conclave::etcd {
     const kv::call& what, std::uint64_t number, server_id id, std::optional<kv::member> before
 );
 
+[[nodiscard]] inline bool is_encrypted_url(bytes_view url) {
+    return url.starts_with("https://") || url.starts_with("unixs:");
+}
+
 /// Joins the lines of the membership with the rows that the members have published.
 class member_list {
 public:
@@ -32,6 +36,8 @@ public:
 
     /// A server knows its own name and URLs before it has published them.
     void correct_last(bytes name, const std::vector<bytes>& client_urls);
+
+    void keep_client_urls(bool are_encrypted);
 
     [[nodiscard]] bytes encode() const;
     [[nodiscard]] bytes encode_addition(server_id added);

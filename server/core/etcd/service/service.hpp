@@ -55,7 +55,13 @@ public:
     [[nodiscard]] maintenance_calls& maintenance() { return calls_.maintenance(); }
 
     /// No more calls will come, and `on_call_gone` was called for those that had not ended.
-    void on_connection_closed(std::uint32_t connection) { calls_.turns().close(connection); }
+    void on_connection_closed(std::uint32_t connection) { calls_.on_connection_closed(connection); }
+
+    /// A tenant is reached either by a certificate or by its own port. So the member list shows
+    /// that connection only the URLs with TLS, or only those without.
+    void limit_client_urls(std::uint32_t connection, bool is_encrypted) {
+        calls_.limit_client_urls(connection, is_encrypted);
+    }
 
     void set_budget(bytes_view prefix, const replica::budget_limits& limits) {
         calls_.set_budget(prefix, limits);

@@ -108,8 +108,8 @@ replica::unfinished_entries service::unfinished() const {
 
 void service::begin_entry(const zab::entry& committed, replica::own_write* own) {
     set_time_of_nodes();
-    changed_at_ = committed.at;
-    unfinished_entry& begun = applying_.emplace(unfinished_entry{committed.at, {}});
+    changed_at_ = state_.shown(committed.at);
+    unfinished_entry& begun = applying_.emplace(unfinished_entry{changed_at_, {}});
     if (own != nullptr && own->is_prepared) {
         begun.what = std::move(notes_of(*own).what);
         begun.operations = std::move(notes_of(*own).operations);
@@ -125,7 +125,7 @@ void service::begin_entry(const zab::entry& committed, replica::own_write* own) 
             begun.operations = multi_result_types(own->request.body, *changes);
         }
     }
-    statistics_.note_session_end(begun.what, committed.at, keeper_.sessions());
+    statistics_.note_session_end(begun.what, begun.at, keeper_.sessions());
 }
 
 void service::apply(const zab::entry& committed, replica::own_write* own) {

@@ -20,6 +20,14 @@ std::size_t memory_size_of(bytes_view frame) {
     return sizeof(bytes) + frame.size();
 }
 
+/// No rate delays these requests.
+bool keeps_session(opcode type) {
+    using enum opcode;
+    return std::ranges::contains(
+        std::array{ping, auth, sasl, close_session, set_watches, set_watches2}, type
+    );
+}
+
 /// The bytes of an answer are paid when it is made, so it must not wait behind other requests.
 bool must_be_first(const replica::prefix_budgets::claim& of, const connection& from) {
     return !from.waiting.empty() &&
@@ -103,7 +111,7 @@ budget_delays::claim_of(connection& by, opcode type, bytes_view body) {
             has_failed = type == opcode::multi && is_first && !made.prefix().empty() &&
                          is_denied(by, of_operation, *path);
         });
-    } else {
+    } else if (!keeps_session(type)) {
         add(path_of_request(type, body), is_write(type), body.size());
     }
     made.add_debt(by.account.unpaid_size);
@@ -139,7 +147,7 @@ bool budget_delays::try_delay(
         from.phase == connection_phase::established) {
         // Clients match the replies to pings apart from all others, and some wait only briefly.
         const std::size_t size_before = from.outbox.size();
-        append_reply(from.outbox, {ping_xid, last_applied(), errc::ok});
+        append_reply(from.outbox, {ping_xid, newest_zxid(), errc::ok});
         statistics_.note_reply(from, header, arrived, from.outbox.size() - size_before);
         delayed_places_.at(from.id)->pinged_at = now_.monotonic;
         return true;
@@ -249,7 +257,7 @@ bool budget_delays::try_release(delayed_requests& which) {
         from,
         header,
         {now_.monotonic, {}, false},
-        {header.id, last_applied(), errc::operation_timeout}
+        {header.id, newest_zxid(), errc::operation_timeout}
     );
     return true;
 }

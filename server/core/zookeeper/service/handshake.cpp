@@ -42,7 +42,7 @@ void session_keeper::on_handshake(
         return clients_.close_after_output(from);
     }
     from.is_old_client = !request->read_only.has_value();
-    if (request->last_zxid_seen > last_applied()) {
+    if (request->last_zxid_seen > newest_zxid()) {
         complain<log_level::warning>(
             "client refused because it has seen a newer state peer={}:{} client_zxid=0x{:x} "
             "server_zxid=0x{:x}: if this lasts, the server has lost data or was restored. Check "
@@ -50,7 +50,7 @@ void session_keeper::on_handshake(
             from.peer.ip,
             from.peer.port,
             request->last_zxid_seen.value,
-            last_applied().value
+            newest_zxid().value
         );
         return clients_.close_after_output(from);
     }
@@ -72,7 +72,7 @@ void session_keeper::on_handshake(
 bool session_keeper::hold_handshake(
     connection& from, const connect_request& request, bytes_view frame
 ) {
-    const bool is_behind = request.last_zxid_seen > last_applied();
+    const bool is_behind = request.last_zxid_seen > newest_zxid();
     if (!is_behind || host_.place().is_alone || is_read_only_) {
         return false;
     }
@@ -85,7 +85,7 @@ bool session_keeper::hold_handshake(
 /// Repeats the handshakes of clients that have seen a newer state, once that state is applied here,
 /// or after a moment.
 void session_keeper::resume_held_handshakes() {
-    const std::vector<connection_id> ready = handshakes_.take_ready(last_applied(), now_.monotonic);
+    const std::vector<connection_id> ready = handshakes_.take_ready(newest_zxid(), now_.monotonic);
     if (ready.empty()) {
         return;
     }
@@ -154,8 +154,9 @@ void session_keeper::resume_session_for(
         return refuse_session(from);
     }
     // No watch event would tell this client that a restore has undone its locks and cached data.
-    if (request.last_zxid_seen != zxid{} &&
-        request.last_zxid_seen.in_epoch() < history_.restore_epoch()) {
+    const zxid resumable_from =
+        state_.zxids() ? state_.zxids()->resumable_from : zxid{history_.restore_epoch(), 0};
+    if (request.last_zxid_seen != zxid{} && request.last_zxid_seen < resumable_from) {
         return refuse_session(from);
     }
     from.timeout_ms = timeout_ms;

@@ -108,7 +108,7 @@ void proposer::propose(const replica::write_request& asked, prepared_write prepa
     if (sets_metadata(made.what)) {
         host_.require_version(peer_version_of_extensions);
     }
-    preparation_.accept(host_.propose(asked, encode(made)));
+    preparation_.accept(state_.shown(host_.propose(asked, encode(made))));
     if (asked.own != nullptr) {
         notes_of(*asked.own).what = std::move(made);
         notes_of(*asked.own).operations = std::move(prepared.operations);
@@ -128,7 +128,7 @@ void proposer::start_reaping() {
 /// Pending nodes that are applied equal those of the tree, so forgetting them can wait.
 void proposer::release_pending() {
     std::size_t steps = turns_.limits().connection_steps;
-    has_to_release_ = !preparation_.on_applied(last_applied(), steps);
+    has_to_release_ = !preparation_.on_applied(newest_zxid(), steps);
 }
 
 } // namespace conclave::zookeeper

@@ -33,7 +33,7 @@ void session_keeper::enter_read_only_if_due() {
     is_read_only_ = true;
     log(log_level::warning,
         "no leader: clients that ask for read-only mode are served zxid=0x{:x}",
-        last_applied().value);
+        newest_zxid().value);
 }
 
 /// Closes the connections of clients, so that they look for a server that accepts writes; that may
@@ -88,10 +88,10 @@ void session_keeper::refuse_to_write(connection& from, const request_header& hea
         return clients_.close_after_output(from);
     }
     if (header.type != opcode::close_session) {
-        return requests_.answer(from, header, at, {header.id, last_applied(), errc::not_read_only});
+        return requests_.answer(from, header, at, {header.id, newest_zxid(), errc::not_read_only});
     }
     local_sessions_.close(from.session);
-    requests_.answer(from, header, at, {header.id, last_applied(), errc::ok});
+    requests_.answer(from, header, at, {header.id, newest_zxid(), errc::ok});
     clients_.close_after_output(from);
 }
 

@@ -41,7 +41,8 @@ void proposer::reap_if_due() {
         removals_.line(logged_at, log_level::info, "container or TTL node removed path={}", path);
         tree_changes what;
         what.changes.emplace_back(*std::move(removal));
-        preparation_.accept(host_.propose_own(encode(transaction{{}, std::move(what)})));
+        preparation_.accept(state_.shown(host_.propose_own(encode(transaction{{}, std::move(what)}))
+        ));
         ++reaped_count_;
     }
     constexpr std::chrono::milliseconds pause{10};

@@ -64,6 +64,7 @@ public:
     [[nodiscard]] std::size_t count_warm(connection& from, std::span<const bytes_view> frames);
 
 private:
+    [[nodiscard]] bool must_yield(const connection& holder) const;
     void defer(connection& of, const request_header& header, bytes_view frame, turn at);
     void perform(connection& from, const request_header& header, bytes_view body, turn at);
     void answer_read(connection& from, const request_header& header, bytes_view body, turn at);
@@ -93,6 +94,7 @@ private:
     listing_cache listings_;
     connection_id holder_; ///< the entries of this service wait for its long read; 0: none
     const connection* borrower_ = nullptr; ///< works with the steps of the entry that waits for it
+    std::size_t lent_step_count_ = 0;      ///< by that entry
 };
 
 } // namespace conclave::zookeeper

@@ -161,7 +161,7 @@ void request_flow::reply_to_read(
     errc outcome = errc::ok;
     const bool has_run = contain("reading nodes", [&] {
         const jute::frame_scope frame{out};
-        read.to(reply_header{answered_as, last_applied(), errc::ok});
+        read.to(reply_header{answered_as, newest_zxid(), errc::ok});
         outcome = found != nullptr                    ? found->finish(read)
                   : header.type == opcode::get_limits ? get_limits(read, body, settings_, host_)
                                                       : execute_read(read, header.type, body);
@@ -183,7 +183,7 @@ void request_flow::reply_to_read(
     }
     if (outcome != errc::ok) {
         out.resize(start);
-        append_reply(out, {answered_as, last_applied(), outcome});
+        append_reply(out, {answered_as, newest_zxid(), outcome});
     }
     const std::size_t size = out.size() - start;
     if (const std::size_t steps = read.node_steps + size / rows::sent_bytes_per_step; steps != 0) {
@@ -208,11 +208,11 @@ void request_flow::submit_write(
         return clients_.close_after_output(from);
     }
     if (found == replica::verdict::refuse) {
-        return answer(from, header, at, {header.id, last_applied(), errc::not_read_only});
+        return answer(from, header, at, {header.id, newest_zxid(), errc::not_read_only});
     }
     const bool has_joined_writes = !at.is_first && !from.waiting.empty(); // so it is whole
     if (!has_joined_writes && !is_whole_write(header.type, body)) {
-        return answer(from, header, at, {header.id, last_applied(), errc::marshalling_error});
+        return answer(from, header, at, {header.id, newest_zxid(), errc::marshalling_error});
     }
     const std::uint64_t sequence = submit(from, header.type, body, at);
     using state = waiting_request::state;
@@ -267,7 +267,7 @@ void request_flow::submit_sync(
     optional_path_request request;
     in(request);
     if (!in.ok()) {
-        return answer(from, header, at, {header.id, last_applied(), errc::marshalling_error});
+        return answer(from, header, at, {header.id, newest_zxid(), errc::marshalling_error});
     }
     bytes echo;
     jute::writer{echo}(request.path);
@@ -286,7 +286,7 @@ void request_flow::answer_sync(std::uint64_t token, connection_id of) {
     bytes reply;
     {
         const jute::frame_scope frame{reply};
-        jute::writer{reply}(reply_header{request->header.id, last_applied(), errc::ok});
+        jute::writer{reply}(reply_header{request->header.id, newest_zxid(), errc::ok});
         reply += request->content;
     }
     answer_waiting(*from, token, std::move(reply));
@@ -495,7 +495,7 @@ void request_flow::on_members_changed(replica::own_write& own) {
     {
         const jute::frame_scope frame{reply};
         jute::writer to{reply};
-        to(reply_header{waiting->header.id, last_applied(), errc::ok});
+        to(reply_header{waiting->header.id, newest_zxid(), errc::ok});
         to(node->data, node->to_stat());
     }
     answer_waiting(*from, own.request.sequence, std::move(reply));

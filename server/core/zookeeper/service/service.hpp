@@ -158,6 +158,8 @@ public:
     /// The node /zookeeper/config, empty if there is none.
     [[nodiscard]] bytes configuration_text() const;
 
+    [[nodiscard]] const znode_state& state() const { return state_; }
+
     [[nodiscard]] const tree::tree& nodes() const { return state_.nodes(); }
 
     [[nodiscard]] const tree::access_settings& acl_settings() const {
@@ -188,6 +190,8 @@ private:
     void on_leadership_ended() override;
     void before_resending(replica::new_contact why) override;
     [[nodiscard]] bool takes(const replica::forwarded_request& request) const override;
+
+    void on_restored(epoch first) override { state_.jump_after_restore(first); }
 
     void save() override { state_.save(); }
 

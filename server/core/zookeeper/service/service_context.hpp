@@ -23,7 +23,7 @@ struct turn {
 
 /// The entry that is being applied. Between two batches, a part of it may show in the tree.
 struct unfinished_entry {
-    zxid at;
+    zxid at; ///< as clients see it
     entries::transaction what;
     std::vector<opcode> operations{}; ///< of an own multi: the type of each result
     time_point begun{};
@@ -53,6 +53,11 @@ struct service_context {
     [[nodiscard]] const tree::tree& nodes() const { return state_.nodes(); }
 
     [[nodiscard]] zxid last_applied() const { return history_.last_applied().at; }
+
+    /// What replies show as the position of this server.
+    [[nodiscard]] zxid newest_zxid() const {
+        return state_.zxids() ? state_.zxids()->newest : last_applied();
+    }
 
     template <log_level Level = log_level::info, class... Arguments>
     void complain(fmt::format_string<Arguments...> format, Arguments&&... arguments) {

@@ -221,7 +221,7 @@ void request_statistics::note_reply(
     if (header.id >= xid{}) { // pings and the like do not show in `cons`
         own.last_xid = header.id;
     }
-    own.last_zxid = last_applied();
+    own.last_zxid = newest_zxid();
     own.last_response_ms = now_.monotonic / std::chrono::milliseconds{1};
     own.latency_ms_last = latency_ms;
     note_latency(

@@ -207,9 +207,26 @@ bool request_flow::finish_reads_before(const replica::own_write* own) {
         if (turns_.applying_steps() == 0) {
             return false;
         }
+        if (reader->id == holder_ && must_yield(*reader)) {
+            holder_ = {};
+            continue;
+        }
+        const std::size_t granted = turns_.applying_steps();
         lend_to(*reader);
+        lent_step_count_ += granted - turns_.applying_steps();
     }
+    lent_step_count_ = 0;
     return true;
+}
+
+/// The entries of all tenants wait for the holder. So a very long multiRead begins again after the
+/// entry, until its own client has waited too long.
+bool request_flow::must_yield(const connection& holder) const {
+    constexpr std::size_t lent_step_count_max = 40'000;
+    constexpr std::chrono::seconds patience{2};
+    const waiting_request& read = holder.waiting.front();
+    return turns_.is_crowded() && lent_step_count_ > lent_step_count_max &&
+           read.header.type == opcode::multi_read && now_.monotonic < read.arrived + patience;
 }
 
 /// @return the steps

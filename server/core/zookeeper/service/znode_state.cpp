@@ -15,16 +15,29 @@ bytes session_key(session_id id) {
     return key;
 }
 
-tree::apply_context context_of(const zab::entry& next) {
-    return {next.at, next.time_ms};
-}
-
 } // namespace
 
 znode_state::znode_state(
     rows::write_buffer& rows, std::uint64_t fresh_hash_seed, std::optional<std::int64_t> now_ms
 )
-    : rows_(rows), tree_(rows, fresh_hash_seed, now_ms) {}
+    : rows_(rows), tree_(rows, fresh_hash_seed, now_ms) {
+    if (rows.is_of_tenant()) {
+        zxids_ = tenant_zxids::read(rows);
+    }
+}
+
+void znode_state::save() {
+    tree_.save_counters();
+    if (zxids_) {
+        zxids_->write(rows_);
+    }
+}
+
+void znode_state::jump_after_restore(epoch first) {
+    if (zxids_) {
+        zxids_->jump_after_restore(first);
+    }
+}
 
 result<write_result, misfit> znode_state::apply(
     const zab::entry& next, const transaction& what, tree::change_listener& listener
@@ -45,8 +58,23 @@ bool znode_state::work(
     entry_progress& progress,
     std::size_t& steps
 ) {
+    const bool is_finished =
+        execute(what, {shown(next.at), next.time_ms}, listener, progress, steps);
+    if (is_finished && zxids_) {
+        zxids_->advance(next.at);
+    }
+    return is_finished;
+}
+
+bool znode_state::execute(
+    const transaction& what,
+    const tree::apply_context& context,
+    tree::change_listener& listener,
+    entry_progress& progress,
+    std::size_t& steps
+) {
     if (const auto* changes = std::get_if<tree_changes>(&what.what)) {
-        return change_tree(*changes, context_of(next), listener, progress, steps);
+        return change_tree(*changes, context, listener, progress, steps);
     }
     if (const auto* open = std::get_if<open_session>(&what.what)) {
         bytes row;
@@ -60,7 +88,7 @@ bool znode_state::work(
         return true;
     }
     if (const auto* close = std::get_if<close_session>(&what.what)) {
-        if (!remove_ephemerals(*close, context_of(next), listener, progress, steps)) {
+        if (!remove_ephemerals(*close, context, listener, progress, steps)) {
             return false;
         }
         rows_.erase(rows::table::session, session_key(close->id));

@@ -3,6 +3,7 @@
 
 #include "server/core/rows/write_buffer.hpp"
 #include "server/core/zab/entry.hpp"
+#include "server/core/zookeeper/service/tenant_zxids.hpp"
 #include "server/core/zookeeper/service/writes.hpp"
 #include "server/core/zookeeper/tree/descendant_walk.hpp"
 #include "server/core/zookeeper/tree/tree.hpp"
@@ -67,7 +68,16 @@ public:
     show_members(const zab::entry& next, bytes text, tree::change_listener& listener);
 
     /// Writes what is kept outside of the rows into them.
-    void save() { tree_.save_counters(); }
+    void save();
+
+    /// The whole cluster was restored, and continues in that epoch.
+    void jump_after_restore(epoch first);
+
+    /// Nothing for `default`, whose clients see the zxids of the log.
+    [[nodiscard]] const std::optional<tenant_zxids>& zxids() const { return zxids_; }
+
+    /// The zxid of an entry of the log, as clients see it.
+    [[nodiscard]] zxid shown(zxid of_log) const { return zxids_ ? zxids_->shown(of_log) : of_log; }
 
     [[nodiscard]] const tree::tree& nodes() const { return tree_; }
 
@@ -81,6 +91,13 @@ public:
     [[nodiscard]] bytes imported_password(session_id of) const;
 
 private:
+    [[nodiscard]] bool execute(
+        const entries::transaction& what,
+        const tree::apply_context& context,
+        tree::change_listener& listener,
+        entry_progress& progress,
+        std::size_t& steps
+    );
     [[nodiscard]] bool change_tree(
         const entries::tree_changes& what,
         const tree::apply_context& context,
@@ -98,6 +115,7 @@ private:
 
     rows::write_buffer& rows_;
     tree::tree tree_;
+    std::optional<tenant_zxids> zxids_;
 };
 
 } // namespace conclave::zookeeper

@@ -66,7 +66,9 @@ bytes_view read_row_of_runs(
 std::shared_ptr<const run_set> run_set::of(const pinned_commit& commit) {
     const std::optional<bytes_view> row = commit.get(rows::table::meta, run_list_key);
     if (!row) {
-        if (commit.format() == format_with_runs) {
+        // A later format does not tell whether there are runs, but their blocks do.
+        if (commit.format() == format_with_runs ||
+            (commit.format() > format_with_runs && commit.cursor(rows::table::meta).seek("~"))) {
             report_damaged_runs("the list of the runs is missing");
         }
         return nullptr;

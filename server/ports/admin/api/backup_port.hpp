@@ -43,6 +43,7 @@ struct log_range {
     zxid behind; ///< they come after this one
     zxid last;
     bool has_keys = false; ///< etcd clients may have written some of them
+    bool has_tenants = false;
 };
 
 /// What the operator allows of ZooKeeper's commands `snapshot` and `restore`.

@@ -51,8 +51,8 @@ struct permission_facts {
     bool has_keys = false; ///< an etcd client has written
     bytes cluster;         ///< the id of the ensemble, hexadecimal
     replica::time_point now{};
-    bool counts = false; ///< see `counts_as_backup`
-    bool may_have_tenants = false;
+    bool counts = false;      ///< see `counts_as_backup`
+    bool has_tenants = false; ///< or has had
 };
 
 bytes text_of(const std::optional<cluster_id>& of) {
@@ -94,14 +94,14 @@ public:
                     text_of(view.server().cluster()),
                     now.monotonic,
                     counts_as_backup(view.server(), content, has_leader),
-                    by.is == role::operator_ ||
-                        view.server().tenants().listed().newest() == tenant_id{}};
+                    view.server().tenants().listed().newest() != tenant_id{}};
             },
             [self = shared_from_this(), format, then](const permission_facts& facts) {
                 if (format == backup_format::conclave && !facts.may_have_keys) {
                     return self->asked_.exchange->respond(refusal_of_keys());
                 }
-                if (format == backup_format::conclave && !facts.may_have_tenants) {
+                if (format == backup_format::conclave && facts.has_tenants &&
+                    self->asked_.by.is != role::operator_) {
                     return self->asked_.exchange->respond(problem(
                         403,
                         "permission denied: a backup contains all tenants, so it requires the "
@@ -113,6 +113,7 @@ public:
                 }
                 self->cluster_ = facts.cluster;
                 self->has_keys_ = facts.has_keys;
+                self->has_tenants_ = facts.has_tenants;
                 self->permitted_at_ = facts.now;
                 self->counts_ = facts.counts;
                 facts.is_allowed ? then(facts.applied)
@@ -164,7 +165,7 @@ public:
     /// Precondition: it was permitted.
     void open_log(zxid behind, zxid last) {
         desk_.worker.run(
-            [open = desk_.port.open_log, which = log_range{behind, last, has_keys_}] {
+            [open = desk_.port.open_log, which = log_range{behind, last, has_keys_, has_tenants_}] {
                 return contained_result([&] { return open(which); });
             },
             [self = shared_from_this(), last](auto opened) {
@@ -295,6 +296,7 @@ private:
     bytes cluster_;
     bool has_leader_ = false;
     bool has_keys_ = false;
+    bool has_tenants_ = false;
     bool counts_ = false;
     replica::time_point permitted_at_{};
     std::chrono::milliseconds waited_{};

@@ -18,7 +18,7 @@ namespace {
 
 using prometheus::exposition;
 
-void add_leader_and_log(exposition& to, const measured_facts& from) {
+void add_leader_and_log(exposition& to, const measured_facts& from, zxid applied) {
     const replica::ensemble_status& ensemble = from.ensemble;
     const bool has_leader = ensemble.leader != server_id{};
     const std::int64_t commits = from.server.counters.commits;
@@ -35,7 +35,7 @@ void add_leader_and_log(exposition& to, const measured_facts& from) {
     to.counter(
         "etcd_server_leader_changes_seen_total",
         "Leader changes that the server has seen",
-        from.server.status.last_applied.in_epoch().value - skipped_count
+        applied.in_epoch().value - skipped_count
     );
     to.gauge(
         "etcd_server_proposals_committed_total", "Entries of the log that are committed", commits
@@ -59,7 +59,11 @@ void add_leader_and_log(exposition& to, const measured_facts& from) {
 }
 
 /// The id of a member in hexadecimal, as `etcdctl member list` shows it.
-bytes member_label(const core::server& server, server_id of) {
+bytes member_label(const server_view& view, server_id of) {
+    const core::server& server = view.server();
+    if (!view.tenant().empty()) {
+        return fmt::format("{:x}", view.etcd().number_of(of));
+    }
     const auto cluster = server.cluster();
     if (!cluster) {
         return fmt::format(
@@ -83,7 +87,8 @@ struct labelled_peer {
 };
 
 /// Members have no ids until the cluster has one.
-std::vector<labelled_peer> peers_of(const measured_facts& from, const core::server& server) {
+std::vector<labelled_peer> peers_of(const measured_facts& from, const server_view& view) {
+    const core::server& server = view.server();
     const replica::ensemble_status& ensemble = from.ensemble;
     std::vector<labelled_peer> peers;
     for (const link_facts& each : from.links) {
@@ -92,7 +97,7 @@ std::vector<labelled_peer> peers_of(const measured_facts& from, const core::serv
         if (member != ensemble.members.end() && server.cluster()) {
             const auto times = ensemble.heartbeat_times.find(each.id);
             peers.push_back(
-                {member_label(server, each.id),
+                {member_label(view, each.id),
                  each,
                  times == ensemble.heartbeat_times.end() ? zab::round_trips{} : times->second}
             );
@@ -240,11 +245,10 @@ void add_etcd_disk_times(exposition& to, const std::vector<summary>& summaries) 
 }
 
 void add_etcd_names(exposition& to, const measured_facts& from, const server_view& view) {
-    const core::server& server = view.server();
-    const bytes id = member_label(server, from.ensemble.self);
-    const std::vector<labelled_peer> peers = peers_of(from, server);
+    const bytes id = member_label(view, from.ensemble.self);
+    const std::vector<labelled_peer> peers = peers_of(from, view);
     to.label("etcd_server_id", "Id of the server among the members", {"server_id", id});
-    add_leader_and_log(to, from);
+    add_leader_and_log(to, from, view.server().last_applied());
     add_etcd_disk_times(to, from.summaries);
     add_peer_links(to, peers, id);
     add_round_trips(to, peers);

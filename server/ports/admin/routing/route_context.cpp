@@ -69,6 +69,7 @@ void note(
     if (event.who.empty()) {
         event.who.push_back({"ip", asked.peer_ip});
     }
+    event.tenant = asked.certified_tenant;
     event.target = std::move(target);
     event.succeeded = succeeded;
     audit(std::move(event));

@@ -106,6 +106,7 @@ server_facts server_view::server_now(replica::instant now) const {
         static_cast<zookeeper::status&>(status) = zookeeper().current_status();
         static_cast<zookeeper::counters&>(counted) = zookeeper().statistics();
         counted.calls = etcd().call_counts();
+        status.last_applied = zookeeper().state().zxids().value().newest;
     }
     status.serving &= !replica::sends_clients_away(replica_.current_availability());
     return {

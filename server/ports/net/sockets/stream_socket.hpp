@@ -59,6 +59,8 @@ public:
     /// For a socket without TLS whose port selects a tenant. The name must outlive the socket.
     void set_tenant(bytes_view name) { tenant_ = name; }
 
+    [[nodiscard]] bool is_encrypted() const { return tls_ != nullptr; }
+
     /// The tenant that the certificate or the port has selected; empty: `default`. Any thread.
     [[nodiscard]] bytes_view tenant() const {
         return tls_ != nullptr ? bytes_view{tls_->peer_tenant()} : tenant_;

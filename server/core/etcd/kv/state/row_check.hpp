@@ -23,7 +23,7 @@ struct row_facts {
     std::int64_t live_size{}; ///< bytes of keys and values at the newest revision
     std::int64_t change_count{};
     std::int64_t lease_count{};
-    rows::digest digest;
+    rows::digest digest{};
     std::int64_t stored_size{}; ///< of all changes
     bool has_searched{};        ///< it had to follow each link, which is slow in a large file
 };
