@@ -20,6 +20,7 @@ from harness.zookeeper.wire import Connection
 # Before each fork, gRPC would wait for its threads to be idle, at times without end. Our children only start a program.
 os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"
 
+IS_IN_TENANT = "CONCLAVE_TEST_TENANT" in os.environ  # see tenants.py
 LOOPBACK = "127.0.0.1"
 START_TIMEOUT_S = 60.0
 STOP_TIMEOUT_S = 15.0
@@ -307,7 +308,7 @@ class Conclave(Server):
         return [self.binary, configuration]
 
     def written_settings(self):
-        if "CONCLAVE_TEST_TENANT" not in os.environ:
+        if not IS_IN_TENANT:
             return self.settings
         from harness import tenants  # It builds on this module.
         return tenants.move_into_tenant(self)

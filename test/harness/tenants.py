@@ -62,7 +62,8 @@ def create(nodes, name, **limits):
 def disturb(ports, is_over):
     """Writes the paths and keys that tests like, up to the quota. Then it compacts, and begins again."""
     names = ["a", "b", "c", "k", "key", "foo", "test", "t", "lock", "zookeeper/quota/a"]
-    with contextlib.closing(Session(ports)) as session, contextlib.closing(Keys(ports)) as keys:
+    # From another address, because maxClientCnxns counts the connections to all tenants.
+    with contextlib.closing(Session(ports, source="127.0.0.2")) as session, contextlib.closing(Keys(ports)) as keys:
         for turn, name in enumerate(itertools.cycle(names)):
             if is_over():
                 return

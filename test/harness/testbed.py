@@ -128,8 +128,8 @@ class NoReply(AssertionError):
 class Session(wire.Connection):
     """A connection with an open session. What is unexpected is an AssertionError."""
 
-    def __init__(self, server, timeout_ms=40000, resume=None):
-        super().__init__(server.address, WAIT_S)
+    def __init__(self, server, timeout_ms=40000, resume=None, source=None):
+        super().__init__(server.address, WAIT_S, source)
         self.events = []
         fields = {} if resume is None else {"session_id": resume.session_id, "password": resume.password}
         self.send_handshake(timeout_ms=timeout_ms, **fields)

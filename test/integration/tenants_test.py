@@ -225,6 +225,16 @@ class Limits(WithTenants):
         self.assertEqual(tenants.listed(self.first)["red"]["refused_connection_count"], 1)
         self.fill("blue")
 
+    def test_writes_without_a_path_or_key_count_too(self):
+        self.serve()
+        tenants.create(self.nodes, "red", write_rate=20)
+        session, keys = self.clients("red")
+        for write in (lambda: session.call("setData", path=""), lambda: keys.call("lease/grant", TTL=60)):
+            began = time.monotonic()
+            for _ in range(15):
+                write()
+            self.assertGreater(time.monotonic() - began, 0.4)
+
     def test_the_write_rate_holds_for_both_protocols_and_all_servers_together(self):
         self.serve(3)
         tenants.create(self.nodes, "red", write_rate=50)

@@ -106,10 +106,12 @@ if(TARGET conclaved)
     endfunction()
     conclave_tenant_test(differential differential.py --conclaved $<TARGET_FILE:conclaved>)
     conclave_tenant_test(etcd-differential etcd/differential.py --conclaved $<TARGET_FILE:conclaved>)
-    foreach(script IN ITEMS kazoo c_client curator zkcli etcd/etcdctl etcd/python etcd/auth)
+    foreach(script IN ITEMS kazoo c_client curator zkcli etcd/etcdctl etcd/python)
         string(REGEX REPLACE "[/_]" "-" name ${script})
         conclave_tenant_test(${name} ${script}_test.py $<TARGET_FILE:conclaved> ${scratch}/tenant-${name})
     endforeach()
+    # Its other tests use TLS, where the certificate selects the tenant.
+    conclave_tenant_test(etcd-auth etcd/auth_test.py $<TARGET_FILE:conclaved> ${scratch}/tenant-etcd-auth ComparedWithEtcd)
 
     set_tests_properties(interop-curator interop-admin-server interop-audit interop-monitors PROPERTIES SKIP_RETURN_CODE 77)
 endif()

@@ -26,14 +26,18 @@ import scenario
 from cases.profiles import PROFILES
 from comparison import Comparison
 from execution import run_case
-from harness.servers import CURRENT_ZOOKEEPER, Conclave, ZooKeeper, is_zookeeper_installed
+from harness.servers import CURRENT_ZOOKEEPER, IS_IN_TENANT, Conclave, ZooKeeper, is_zookeeper_installed
+
+
+# A tenant may not change the server or its members. The tests of tenants check how it is refused.
+OPERATOR_CASES = ("stmk sets the mask", "reconfig of a single server is unimplemented")
 
 
 def load_cases():
     for module in sorted(module.name for module in pkgutil.iter_modules(cases.__path__)):
         scenario.case.group = module
         importlib.import_module(f"cases.{module}")
-    return scenario.CASES
+    return [each for each in scenario.CASES if not (IS_IN_TENANT and each.name in OPERATOR_CASES)]
 
 
 class Pair:

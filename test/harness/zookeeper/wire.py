@@ -307,7 +307,7 @@ Message = collections.namedtuple("Message", "kind fields")
 class Connection:
     """One TCP connection. Not thread safe. Never raises for what the peer does: that is a Message."""
 
-    def __init__(self, address, timeout_s=10.0):
+    def __init__(self, address, timeout_s=10.0, source=None):
         self.timeout_s = timeout_s
         self.pending = []  # (xid, op) of requests that have no reply yet, oldest first
         self.buffer = b""
@@ -316,7 +316,7 @@ class Connection:
         self.next_xid = 1
         self.session_id, self.password, self.negotiated_ms = 0, NO_PASSWORD, 0
         try:
-            self.socket = socket.create_connection(address, timeout=timeout_s)
+            self.socket = socket.create_connection(address, timeout_s, source and (source, 0))
             self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         except OSError:
             self.socket, self.is_closed = None, True

@@ -14,6 +14,7 @@ import unittest
 from etcd_data import Client
 from etcdctl_commands import TIMEOUT_S, Commands
 from harness.etcd.etcd_servers import SKIPPED, await_that, is_etcd_installed, make_etcd_server
+from harness.servers import IS_IN_TENANT
 
 PROGRAM, SCRATCH = None, None
 
@@ -130,7 +131,10 @@ class Etcdctl(unittest.TestCase):
 
     def test_each_command_shows_the_same(self):
         for line in SESSION:
-            self.same(line)
+            if IS_IN_TENANT and " 123" in line and line.startswith(("member", "move-leader")):
+                self.assertEqual(self.sides[1].run(line, None), ("", "Error: etcdserver: permission denied", 1))
+            else:
+                self.same(line)
         for text in TRANSACTIONS:
             self.same("txn -i", text)
             self.same("txn -i -w json", text)
