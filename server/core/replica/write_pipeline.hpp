@@ -121,7 +121,7 @@ public:
     [[nodiscard]] std::size_t load_of(tenant_id tenant) const;
 
 private:
-    static constexpr std::size_t load_per_write = 512;
+    static constexpr std::size_t load_per_write = 2048;
 
     void change_load(const own_write& of, std::size_t before, std::size_t now);
 
