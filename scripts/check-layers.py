@@ -43,7 +43,7 @@ MODULES = {
     "server/core/zookeeper/service": ("zookeeper-service", "common access zab rows replica tree session entries", "fmt"),
     "server/core/etcd/kv": ("kv", "common rows", "fmt protozero xxhash"),
     "server/core/etcd/service": ("etcd-service", "common zab rows replica kv entries", "fmt"),
-    "server/core/entries": ("entries", "common tree kv", "fmt"),
+    "server/core/entries": ("entries", "common rows tree kv", "fmt"),
     "server/core/tenants": ("tenants", "common access rows replica entries zookeeper-service etcd-service", "fmt"),
     "server/core": ("core", CORE, "fmt"),
     "server/runtime": ("runtime", "common", "os threads"),
@@ -68,7 +68,7 @@ MODULES = {
                           "fmt asio boost json nghttp2 crypt openssl zlib os threads"),
     "server/ports/admin": (
         "admin",
-        "common access replica session kv entries zookeeper-service etcd-service tenants core tls addresses prometheus "
+        "common access replica tree session kv entries zookeeper-service etcd-service tenants core tls addresses prometheus "
         "znode-json http network runtime",
         "fmt asio boost json os threads"),
     "server/ports/sasl": ("sasl", "common kerberos replica zookeeper-service configuration ownership runtime",
@@ -95,7 +95,8 @@ MODULES = {
     "server/tools/commands": (
         "commands",
         "common files certificates version configuration log sockets tls admin replica daemon etcd-directory "
-        "takeover-guard maintenance zookeeper-import takeover from-etcd remote preflight kerberos network authority",
+        "takeover-guard maintenance zookeeper-import takeover from-etcd remote preflight kerberos network authority "
+        "rows kv tree entries zab core archive store pacing write-interception",
         "fmt asio boost json cli11 os threads"),
     "server/daemon/takeover_guard": ("takeover-guard", "common runtime sockets", "fmt os threads"),
     "server/daemon/command_line": ("command-line", "common version configuration", "fmt os"),
@@ -131,7 +132,7 @@ PARTS = {
     "server/ports/net": "sockets zookeeper peers .",
     "server/ports/admin": "http facts members view metrics commands routing keys watch_stream api .",
     "server/tools/zookeeper_scripts": ". program",
-    "server/tools/commands": ". cluster takeover program",
+    "server/tools/commands": ". cluster takeover tenants program",
     "server/etcd_program": ". takeover program",
     "server/testing": "include .",
 }

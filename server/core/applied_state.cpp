@@ -68,6 +68,7 @@ applied_state::apply(const zab::entry& next, tree::change_listener& listener) {
         return unexpected{misfit{"its EpochStart cannot be decoded"}};
     }
     if (history_.has_just_jumped()) {
+        directory_.jump_after_restore(history_.restore_epoch());
         change_each_tenant([this](tenant_state& each) {
             each.znodes.jump_after_restore(history_.restore_epoch());
             each.keys.jump_after_restore(history_.restore_epoch());
@@ -91,6 +92,13 @@ result<write_result, misfit> applied_state::apply_of_tenants(const zab::entry& n
             made.is == tenants::outcome::done) {
             directory_.find(change->name) != nullptr ? add_tenant(made.on)
                                                      : void(others_.erase(made.on));
+        }
+        return write_result{};
+    }
+    if (const auto* const step = std::get_if<entries::tenant_load>(&*action)) {
+        if (const auto made = directory_.apply(next.at, *step); made.replaced != tenant_id{}) {
+            others_.erase(made.replaced);
+            add_tenant(made.on);
         }
         return write_result{};
     }

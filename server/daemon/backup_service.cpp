@@ -2,6 +2,7 @@
 
 #include "server/core/etcd/kv/state/state.hpp"
 #include "server/core/replica/history_row.hpp"
+#include "server/daemon/tenant_backup.hpp"
 #include "server/disk/archive/history_archive_writer.hpp"
 #include "server/disk/archive/zookeeper_export.hpp"
 #include "server/disk/log/history_reader.hpp"
@@ -172,6 +173,17 @@ opening open_zookeeper(state_store& state) {
     return admin::opened_backup{begin_backup(state, std::move(source)), *at, 0, omitted_count};
 }
 
+opening open_tenant(state_store& state, const bytes& name, zxid at_least) {
+    auto view = state.checkpoint().open_view();
+    if (!view) {
+        return unexpected{bytes{view.error().text}};
+    }
+    auto source = std::bind_front(
+        &tenant_backup::next, std::make_shared<tenant_backup>(*std::move(view), name)
+    );
+    return admin::opened_backup{begin_backup(state, std::move(source)), at_least};
+}
+
 /// Never insists on a quorum: a backup matters most when the other servers are lost.
 class backup_barrier {
 public:
@@ -206,8 +218,8 @@ private:
 /// A full backup that waits for its checkpoint. Its functions run on the core thread.
 class wanted_backup : public std::enable_shared_from_this<wanted_backup> {
 public:
-    wanted_backup(state_store& state, admin::backup_format format, zxid at_least)
-        : state_(state), format_(format), at_least_(at_least) {}
+    wanted_backup(state_store& state, admin::backup_format format, zxid at_least, bytes tenant)
+        : state_(state), format_(format), at_least_(at_least), tenant_(std::move(tenant)) {}
 
     std::optional<opening> poll(replica::instant /*now*/) {
         if (request_ == nullptr) {
@@ -224,7 +236,9 @@ public:
 private:
     void open() {
         opened_ = format_ == admin::backup_format::conclave ? open_conclave(state_)
-                                                            : open_zookeeper(state_);
+                  : format_ == admin::backup_format::tenant
+                      ? open_tenant(state_, tenant_, at_least_)
+                      : open_zookeeper(state_);
         if (*opened_) {
             (*opened_)->size_bytes = static_cast<std::int64_t>(state_.size());
         }
@@ -233,6 +247,7 @@ private:
     state_store& state_;
     admin::backup_format format_;
     zxid at_least_;
+    bytes tenant_;
     std::shared_ptr<reader_request> request_;
     std::optional<opening> opened_;
 };
@@ -264,10 +279,10 @@ admin::backup_port make_backup_port(storage& disk, core::server& server, last_ba
         [&server] {
             return std::bind_front(&backup_barrier::poll, std::make_shared<backup_barrier>(server));
         },
-        [&disk](admin::backup_format format, zxid at_least) {
+        [&disk](admin::backup_format format, zxid at_least, bytes tenant) {
             return std::bind_front(
                 &wanted_backup::poll,
-                std::make_shared<wanted_backup>(disk.state(), format, at_least)
+                std::make_shared<wanted_backup>(disk.state(), format, at_least, std::move(tenant))
             );
         },
         [&disk](const admin::log_range& which) { return open_log(disk, which); },

@@ -3,6 +3,8 @@
 /// `decode_transaction` refuses them, so no reader can mistake one for an entry of `default`.
 #pragma once
 
+#include "server/core/rows/tables.hpp"
+
 #include <conclave/tenant.hpp>
 
 #include <optional>
@@ -35,18 +37,50 @@ struct tenant_change {
     std::vector<limit_value> limits{}; ///< those that it does not name stay as they are
 };
 
-using tenant_action = std::variant<tenant_write, tenant_change>;
+/// One step of a load (decision 29). Repeating a step has no further effect.
+struct tenant_load {
+    enum class verb : std::uint8_t { begin, rows, publish, abort };
+    using row_visitor = function_ref<void(rows::table in, bytes_view key, bytes_view value)>;
+
+    /// Of an encoded step. It fits into a record of the log with any `jute.maxbuffer`.
+    static constexpr std::size_t size_max = std::size_t{32} << 20U;
+
+    verb what{};
+    bytes name;
+    std::uint64_t token = 0;    ///< the same in all steps of a load; not 0
+    tenant_id replaced{};       ///< begin: the id that the name must have
+    std::uint64_t checksum = 0; ///< rows, publish: of the earlier steps; 0 before the first
+    bytes_view rows{};          ///< of `append_row`
+
+    // For the publication.
+    std::int64_t size = 0; ///< as the quota counts it
+    std::int64_t revision = 0;
+    zxid seen{}; ///< clients of the source may have seen it
+    bool replaces_data = false;
+    bool rewinds = false;     ///< no session can be resumed
+    std::uint8_t refusal = 0; ///< a `tenants::outcome`, which the leader fills in
+
+    static void append_row(bytes& to, rows::table in, bytes_view key, bytes_view value);
+
+    /// @return false if a row is none that a tenant could have
+    [[nodiscard]] bool for_each_row(row_visitor visit) const;
+
+    [[nodiscard]] std::uint64_t checksum_after() const;
+};
+
+using tenant_action = std::variant<tenant_write, tenant_change, tenant_load>;
 
 [[nodiscard]] bytes encode(const tenant_write& from);
 [[nodiscard]] bytes encode(const tenant_change& from);
+[[nodiscard]] bytes encode(const tenant_load& from);
 
 /// Reads only the first bytes.
 [[nodiscard]] bool is_of_tenants(bytes_view body);
 
-/// @return nothing if the body is not a whole action. A write has a view of `body`.
+/// @return nothing if the body is not a whole action. A write or a load has a view of `body`.
 [[nodiscard]] std::optional<tenant_action> decode_tenant_action(bytes_view body);
 
-/// The type of a `tenant_change` on its way to the leader. It is no opcode of ZooKeeper.
+/// The type of a change or a load on its way to the leader. It is no opcode of ZooKeeper.
 inline constexpr std::int32_t tenant_change_type = 999'999;
 
 } // namespace conclave::entries

@@ -204,6 +204,11 @@ public:
     /// To which ensemble this server belongs: known once its first EpochStart is applied.
     [[nodiscard]] std::optional<cluster_id> cluster() const;
 
+    /// Nothing before the first epoch.
+    [[nodiscard]] std::optional<secret> password_key() const {
+        return shared_.history.password_key();
+    }
+
     /// Precondition: `start` was called.
     [[nodiscard]] cluster_standing standing_towards(server_id peer) const;
 

@@ -1,7 +1,6 @@
 #include "server/core/tenants/directory.hpp"
 
 #include "server/core/rows/checked_row.hpp"
-#include "server/core/zookeeper/service/tenant_zxids.hpp"
 
 #include <conclave/signature.hpp>
 
@@ -19,12 +18,12 @@ using entries::tenant_change;
 using rows::table;
 
 /// The list is stored under the prefix of `default`, which has no other rows in this table.
-bytes key_of_newest() {
+bytes key_of_head() {
     return rows::prefix_of(tenant_id{});
 }
 
 bytes key_of_record(tenant_id which) {
-    return key_of_newest() + rows::prefix_of(which);
+    return key_of_head() + rows::prefix_of(which);
 }
 
 void change_limits(record& of, const std::vector<limit_value>& changes) {
@@ -41,6 +40,13 @@ bool has_crossed_timeouts(const record& which) {
     return longest && which.limit(tenant_limit::session_timeout_min) > longest;
 }
 
+secret derive(const secret& from, bytes_view purpose) {
+    const signature hash = sign(from, purpose);
+    secret made{};
+    std::copy_n(hash.begin(), made.size(), made.begin());
+    return made;
+}
+
 } // namespace
 
 std::optional<std::int64_t> record::limit(tenant_limit which) const {
@@ -50,14 +56,19 @@ std::optional<std::int64_t> record::limit(tenant_limit which) const {
 }
 
 directory::directory(rows::write_buffer& rows) : rows_(rows) {
-    const bytes prefix = key_of_newest();
+    const bytes prefix = key_of_head();
     rows_.scan(table::tenant, prefix, [&](bytes_view key, bytes_view row) {
         if (key == prefix) {
-            newest_ = rows::decode_checked<tenant_id>(table::tenant, key, row);
+            head_ = rows::decode_checked<head>(table::tenant, key, row);
+            return true;
+        }
+        if (key.size() == key_of_load({}).size()) {
+            const auto load = rows::decode_checked<staged_load>(table::tenant, key, row);
+            loads_[load.name] = load;
             return true;
         }
         const auto read = rows::decode_checked<record>(table::tenant, key, row);
-        if (read.id > newest_) {
+        if (read.id > newest()) {
             throw rows::corrupt_state{table::tenant, prefix, "the row is missing or outdated"};
         }
         read.name.empty() ? void(deleted_.insert(read.id)) : void(by_name_[read.name] = read);
@@ -73,31 +84,66 @@ directory::effect directory::apply(zxid at, const tenant_change& what) {
     if (what.what == tenant_change::verb::remove) {
         const tenant_id id = known->id;
         by_name_.erase(what.name);
-        deleted_.insert(id);
-        write({id, {}, {}});
+        abort_load(what.name);
+        mark_deleted(id);
         return {outcome::done, id};
     }
     if (what.what == tenant_change::verb::create && (known != nullptr || what.name.empty())) {
         return {outcome::exists};
     }
-    // The highest id stays unused, so that each tenant's rows end before the prefix of a next one.
-    if (known == nullptr && (by_name_.size() >= tenant_count_max ||
-                             newest_.value + 1 == std::numeric_limits<std::uint32_t>::max())) {
-        return {outcome::too_many};
-    }
-    record next = known != nullptr ? *known : record{tenant_id{newest_.value + 1}, what.name, {}};
+    record next = known != nullptr ? *known : record{{}, what.name, {}};
     change_limits(next, what.limits);
     if (has_crossed_timeouts(next)) {
         return {outcome::crossed_timeouts};
     }
     if (known == nullptr) {
-        newest_ = next.id;
-        rows_.put(table::tenant, key_of_newest(), rows::encode_checked(newest_));
-        rows::write_buffer own{rows_, next.id};
-        zookeeper::tenant_zxids{at}.write(own);
+        const auto id = by_name_.size() < tenant_count_max ? draw_id() : std::nullopt;
+        if (!id) {
+            return {outcome::too_many};
+        }
+        begin_zxids(next.id = *id, at);
     }
     write(next);
     return {outcome::done, (by_name_[what.name] = std::move(next)).id};
+}
+
+/// The highest id stays unused, so that each tenant's rows end before the prefix of a next one.
+std::optional<tenant_id> directory::draw_id() {
+    if (newest().value + 1 == std::numeric_limits<std::uint32_t>::max()) {
+        return std::nullopt;
+    }
+    ++head_.newest.value;
+    write_head();
+    return newest();
+}
+
+void directory::begin_zxids(tenant_id of, zxid at, zxid seen, bool ends_sessions) {
+    head_.zxids.advance(at, seen);
+    write_head();
+    zookeeper::tenant_zxids first = head_.zxids;
+    first.resumable_from = ends_sessions ? first.newest : zxid{};
+    rows::write_buffer own{rows_, of};
+    first.write(own);
+}
+
+void directory::jump_after_restore(epoch first) {
+    if (newest() != tenant_id{}) {
+        head_.zxids.jump_after_restore(first);
+        write_head();
+    }
+}
+
+void directory::mark_deleted(tenant_id which) {
+    deleted_.insert(which);
+    write(record{which, {}, {}});
+}
+
+bytes directory::key_of_load(tenant_id which) {
+    return key_of_record(which) + 'L';
+}
+
+void directory::write_head() {
+    rows_.put(table::tenant, key_of_head(), rows::encode_checked(head_));
 }
 
 void directory::write(const record& which) {
@@ -115,11 +161,11 @@ const record* directory::find(bytes_view name) const {
 }
 
 secret secret_of(tenant_id tenant, const secret& of_ensemble) {
-    const signature hash =
-        sign(of_ensemble, fmt::format("conclave tenant secret {}", tenant.value));
-    secret made{};
-    std::copy_n(hash.begin(), made.size(), made.begin());
-    return made;
+    return derive(of_ensemble, fmt::format("conclave tenant secret {}", tenant.value));
+}
+
+secret backup_secret_of(bytes_view name, const secret& of_ensemble) {
+    return derive(of_ensemble, fmt::format("conclave tenant backup {}", name));
 }
 
 std::uint64_t hash_seed_of(tenant_id tenant, const secret& of_ensemble) {

@@ -1,4 +1,4 @@
-/// The way of a `tenant_change` from an operator at this server to the log, and back.
+/// The way of a change or a load from an operator at this server to the log, and back.
 #pragma once
 
 #include "server/core/replica/host.hpp"
@@ -15,8 +15,8 @@ public:
     operator_changes(replica::host& host, replica::service& router)
         : host_(host), router_(router) {}
 
-    /// Precondition: the name and the limits are valid. Each ticket needs a `forget`.
-    [[nodiscard]] ticket submit(const entries::tenant_change& what, replica::instant now);
+    /// `entry`: a valid `tenant_change` or `tenant_load`. Each ticket needs a `forget`.
+    [[nodiscard]] ticket submit(bytes_view entry, replica::instant now);
 
     /// Nothing while the change is under way.
     [[nodiscard]] std::optional<outcome> outcome_of(ticket which) const {
@@ -28,7 +28,7 @@ public:
 
     // ---- for the router ----
 
-    void prepare(const replica::write_request& asked);
+    void prepare(const replica::write_request& asked, bytes entry);
     void complete(const replica::own_write& own, outcome result);
 
     /// Fails the changes in flight, because the next leader may not know tenants.
@@ -40,7 +40,7 @@ private:
         std::optional<outcome> result{};
     };
 
-    [[nodiscard]] std::optional<outcome> objection_to(const entries::tenant_change& what) const;
+    [[nodiscard]] std::optional<outcome> objection_to(bytes_view entry) const;
 
     replica::host& host_;
     replica::service& router_;

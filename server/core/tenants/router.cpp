@@ -109,7 +109,7 @@ bool router::deliver(server_id from, const tenant_message& what) {
             return each->on_message(from, what.frame);
         });
     }
-    if (what.of > directory_.newest() && early_messages_.size() < early_count_max) {
+    if (directory_.is_to_come(what.of) && early_messages_.size() < early_count_max) {
         early_messages_.emplace_back(from, what);
     }
     return true;
@@ -135,6 +135,7 @@ void router::before_resending(new_contact why) {
     if (why == new_contact::epoch) {
         contact_epoch_ = host_.place().current;
         changes_.on_new_epoch();
+        loads_.on_new_epoch();
     }
     roster_.wake_all();
     for (tenant* each : roster_.awake()) {
@@ -232,8 +233,11 @@ void router::on_tick() {
 }
 
 void router::propose_due() {
+    loads_.propose_due();
     for (const tenant_id id : ticked_) {
-        std::ranges::for_each(roster_.find(id)->services(), &replica::service::propose_due);
+        if (tenant* const due = roster_.find(id)) {
+            std::ranges::for_each(due->services(), &replica::service::propose_due);
+        }
     }
 }
 

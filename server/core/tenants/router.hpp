@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/core/tenants/connections.hpp"
+#include "server/core/tenants/loads.hpp"
 #include "server/core/tenants/operator_changes.hpp"
 #include "server/core/tenants/sweeper.hpp"
 
@@ -58,7 +59,7 @@ public:
 
     /// Rises with each deletion.
     [[nodiscard]] std::uint64_t deletion_count() const {
-        return directory_.newest().value - directory_.all().size();
+        return directory_.newest().value - directory_.all().size() - directory_.loads().size();
     }
 
     /// Null if there is none.
@@ -95,6 +96,7 @@ private:
 
     void on_restored(epoch first) override;
     [[nodiscard]] outcome apply_change(const zab::entry& committed);
+    [[nodiscard]] outcome apply_load(zxid at, const entries::tenant_load& step);
     tenant& add_tenant(const record& listed);
     void start_new_tenant(tenant& added);
     void remove_tenant(tenant_id which);
@@ -132,7 +134,7 @@ private:
     void on_tick() override;
 
     [[nodiscard]] time_point next_deadline(time_point latest) const override {
-        return roster_.next_deadline(latest);
+        return roster_.next_deadline(loads_.next_deadline(latest));
     }
 
     const settings settings_;
@@ -141,6 +143,7 @@ private:
     directory directory_{rows_};
     roster roster_{host_};
     sweeper sweeper_{directory_, rows_, host_};
+    load_supervisor loads_{directory_, roster_, host_};
     operator_changes changes_{host_, *this};
     connections<zookeeper::connection_id> zookeeper_connections_{roster_};
     connections<std::uint32_t> etcd_connections_{roster_};

@@ -20,7 +20,7 @@ bool router::takes(const replica::forwarded_request& request) const {
 bool router::can_decide(const replica::forwarded_request& request) const {
     tenant* const of = roster_.find(request.tenant);
     return of != nullptr ? of->service_for(request).can_decide(request)
-                         : request.tenant <= directory_.newest();
+                         : !directory_.is_to_come(request.tenant);
 }
 
 bool router::prepare(const replica::write_request& asked) {
@@ -28,7 +28,9 @@ bool router::prepare(const replica::write_request& asked) {
         return of->service_for(asked.request).prepare(asked);
     }
     if (asked.request.tenant == tenant_id{}) {
-        changes_.prepare(asked);
+        const auto action = entries::decode_tenant_action(asked.body);
+        const auto* const step = action ? std::get_if<entries::tenant_load>(&*action) : nullptr;
+        changes_.prepare(asked, step != nullptr ? loads_.decide(*step) : bytes{asked.body});
     } else {
         host_.propose(asked, encode(tenant_write{asked.request.tenant, {}}));
     }
@@ -83,6 +85,9 @@ outcome router::apply_change(const zab::entry& committed) {
     if (!action) {
         replica::diverged(committed.at, "it cannot be decoded");
     }
+    if (const auto* const step = std::get_if<entries::tenant_load>(&*action)) {
+        return apply_load(committed.at, *step);
+    }
     const auto* const change = std::get_if<tenant_change>(&*action);
     if (change == nullptr) {
         return outcome::not_found; // the write of a deleted tenant
@@ -110,7 +115,20 @@ outcome router::apply_change(const zab::entry& committed) {
     return made.is;
 }
 
+outcome router::apply_load(zxid at, const entries::tenant_load& step) {
+    host_.require_version(replica::peer_version_of_tenants);
+    const directory::effect made = directory_.apply(at, step);
+    if (made.replaced != tenant_id{}) {
+        remove_tenant(made.replaced);
+        start_new_tenant(add_tenant(*directory_.find(step.name)));
+        host_.place().has_started ? log(log_level::info, "tenant loaded tenant={}", step.name)
+                                  : void();
+    }
+    return made.is;
+}
+
 void router::on_restored(epoch first) {
+    directory_.jump_after_restore(first);
     roster_.wake_all();
     for (tenant* each : roster_.awake()) {
         note_change(*each);

@@ -68,6 +68,10 @@ public:
         return services().front()->takes(what) ? *services().front() : *services().back();
     }
 
+    [[nodiscard]] bool has_client_data() const {
+        return std::ranges::any_of(services(), &replica::service::has_client_data);
+    }
+
     [[nodiscard]] bool has_work() const;
 
     /// False if it has nothing to do before its next input or deadline.

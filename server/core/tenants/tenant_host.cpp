@@ -46,11 +46,12 @@ void tenant_host::forget_writes(
 }
 
 zxid tenant_host::propose(const replica::write_request& asked, bytes entry) {
-    return whole_.propose(asked, encode(entries::tenant_write{tenancy_.id, entry}));
+    return newest_proposal_ =
+               whole_.propose(asked, encode(entries::tenant_write{tenancy_.id, entry}));
 }
 
 zxid tenant_host::propose_own(bytes entry) {
-    return whole_.propose_own(encode(entries::tenant_write{tenancy_.id, entry}));
+    return newest_proposal_ = whole_.propose_own(encode(entries::tenant_write{tenancy_.id, entry}));
 }
 
 void tenant_host::

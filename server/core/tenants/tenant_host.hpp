@@ -34,6 +34,8 @@ public:
         return barriers_.extract(token).mapped();
     }
 
+    [[nodiscard]] zxid newest_proposal() const { return newest_proposal_; }
+
     // ---- its own ----
 
     [[nodiscard]] const replica::tenancy& tenant() const override { return tenancy_; }
@@ -133,6 +135,7 @@ private:
     replica::turn_schedule turns_;
     replica::load_profile profile_;
     std::map<std::uint64_t, replica::barrier_request> barriers_; ///< by their tokens
+    zxid newest_proposal_;
     mutable std::optional<secret> password_key_;
 };
 

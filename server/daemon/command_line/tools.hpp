@@ -24,6 +24,7 @@ inline constexpr std::array tools{
     tool{"backup", "back up a running server, or verify a backup"},
     tool{"restore", "create a data directory from a backup, or extract a subtree"},
     tool{"import", "create a data directory from the files of ZooKeeper or etcd"},
+    tool{"load", "load a tenant of a running cluster from such files, or from a backup"},
     tool{"mirror", "copy a running etcd into a data directory, until mirror --finish"},
     tool{"convert", "convert the configuration of the ZooKeeper on this machine"},
     tool{"follow", "keep a copy of a running ZooKeeper, or check whether it can be taken over"},

@@ -1,1 +1,1 @@
-conclave_library(conclave-archive USES conclave-common conclave-rows conclave-kv PRIVATE_USES conclave-tree OpenSSL::Crypto ZLIB::ZLIB)
+conclave_library(conclave-archive USES conclave-common conclave-rows conclave-kv conclave-tree PRIVATE_USES OpenSSL::Crypto ZLIB::ZLIB)

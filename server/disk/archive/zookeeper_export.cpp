@@ -2,6 +2,7 @@
 
 #include "server/core/rows/corrupt_state.hpp"
 #include "server/core/rows/write_buffer.hpp"
+#include "server/core/zookeeper/tree/node_walk.hpp"
 #include "server/core/zookeeper/tree/tree.hpp"
 
 #include <conclave/path.hpp>
@@ -22,7 +23,6 @@ constexpr std::size_t part_size = std::size_t{1} << 20;
 
 } // namespace
 
-/// How far it has come: a path from the root down, and behind which child of each to go on.
 class zookeeper_export::writing {
 public:
     explicit writing(rows::table_reader& tables)
@@ -38,23 +38,19 @@ public:
             to(number);
             out += acl; // as it stands in a record, it stands in such a file
         }
-        const auto root = nodes_.find("/");
-        if (!root) {
-            throw std::runtime_error{"the root is missing"};
-        }
-        append_node(out, "", *root);
-        open_.push_back({"/", {}});
     }
 
     /// @return false if there is no further node
     bool append_nodes(bytes& out) {
-        while (!open_.empty() && out.size() < part_size) {
-            append_children(out);
-        }
-        if (open_.empty()) {
+        const bool is_complete =
+            walk_.work(nodes_, [&](bytes_view path, const tree::node_view& node) {
+                append_node(out, path == "/" ? bytes_view{""} : path, node);
+                return out.size() < part_size;
+            });
+        if (is_complete) {
             jute::writer{out}(bytes_view{"/"});
         }
-        return !open_.empty();
+        return !is_complete;
     }
 
     /// Everything before it was noted.
@@ -69,11 +65,6 @@ public:
     }
 
 private:
-    struct place {
-        bytes path;
-        bytes after;
-    };
-
     void append_sessions(bytes& out) {
         jute::writer to{out};
         const std::size_t at = to.position();
@@ -123,35 +114,11 @@ private:
         );
     }
 
-    /// Goes on below the innermost open node, until one opens below it or the part is full.
-    void append_children(bytes& out) {
-        place& here = open_.back();
-        bytes opened;
-        bool is_through = true;
-        nodes_.for_each_child_after(
-            here.path,
-            here.after,
-            [&](bytes_view name, const tree::node_view& child) {
-                const bytes path = path::join(here.path, name);
-                append_node(out, path, child);
-                here.after = name;
-                opened = child.head.num_children > 0 ? path : bytes{};
-                is_through = opened.empty() && out.size() < part_size;
-                return is_through;
-            }
-        );
-        if (!opened.empty()) {
-            open_.push_back({opened, {}});
-        } else if (is_through) {
-            open_.pop_back();
-        }
-    }
-
     rows::table_reader& tables_;
     rows::write_buffer rows_;
     tree::tree nodes_;
     std::map<bytes, std::int64_t> acls_;
-    std::vector<place> open_;
+    tree::node_walk walk_{"/"};
     std::uint32_t checksum_ = 1; // of nothing
 };
 

@@ -222,7 +222,7 @@ void endpoint::serve(const exchange_pointer& asked) {
         return asked->respond(refusal_of(verdict::not_permitted));
     }
     const routed_request routed{asked, *std::move(by), std::move(to.tail)};
-    routed.by.tenant.empty() ? to.found->serve(routed) : tenants_.serve(routed);
+    routed.by.tenant.empty() ? to.found->serve(routed) : tenants_.serve(*to.found, routed);
 }
 
 } // namespace conclave::admin

@@ -49,23 +49,28 @@ std::string advice_for(const download_failure& failed, const std::string& if_unr
 
 } // namespace
 
-result<download_outcome, download_failure>
-admin_client::reach(const std::string& target, function_ref<bool(bytes_view)> sink) {
-    while (true) {
-        auto answer = conclave::download(servers_.front(), target, sink);
+result<download_outcome, download_failure> admin_client::reach(
+    const std::string& target, function_ref<bool(bytes_view)> sink, bytes_view body
+) {
+    for (std::size_t count = 1;; ++count) {
+        auto answer = conclave::download(servers_.front(), target, sink, body);
         const bool is_unavailable =
             answer ? answer->status == status_unavailable : answer.error().is_unreached;
-        if (!is_unavailable || servers_.size() == 1) {
+        if (!is_unavailable || count == servers_.size()) {
             return answer;
         }
-        servers_.erase(servers_.begin());
+        turn_to_next();
     }
 }
 
-result<download_outcome, std::string>
-admin_client::download(const std::string& target, function_ref<bool(bytes_view)> sink) {
-    auto answer = reach(target, sink);
+result<download_outcome, std::string> admin_client::download(
+    const std::string& target, function_ref<bool(bytes_view)> sink, bytes_view body
+) {
+    // The refusal of a body closes the connection, which the search for the token needs open.
+    const bool asks_first = !body.empty() && servers_.front().authorization.empty();
+    auto answer = reach(target, sink, asks_first ? bytes_view{} : body);
     admin_address& server = servers_.front();
+    was_refused_ = true;
     if (answer && answer->token) {
         const auto& token = *answer->token;
         if (!token) {
@@ -73,15 +78,19 @@ admin_client::download(const std::string& target, function_ref<bool(bytes_view)>
         }
         server.authorization = token->authorization;
         server.origin.at = token->server;
-        answer = reach(target, sink);
+        answer = conclave::download(server, target, sink, body);
+    } else if (asks_first && answer) {
+        answer = conclave::download(server, target, sink, body);
     }
+    was_refused_ =
+        answer && (answer->status == status_unauthorized || answer->status == status_forbidden);
     expects_confirmation_ = answer && answer->expects_confirmation;
     lacks_leader_ = answer && answer->lacks_leader;
     was_aborted_ = !answer && answer.error().is_aborted;
     if (!answer) {
         return unexpected{answer.error().text + advice_for(answer.error(), advice_)};
     }
-    if (answer->status == status_unauthorized || answer->status == status_forbidden) {
+    if (was_refused_) {
         return unexpected{refusal(server, *answer)};
     }
     return *answer;

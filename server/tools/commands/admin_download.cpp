@@ -29,14 +29,15 @@ public:
         : from_(from), sink_(sink) {}
 
     result<download_outcome, download_failure>
-    run(std::string_view method, const std::string& target) {
+    run(std::string_view method, const std::string& target, bytes_view content = {}) {
         const http_call call{
             method,
             target,
             {{"User-Agent", fmt::format("conclaved/{}", program_version)},
              {"Accept", "*/*"},
              {"Conclave-Confirmation", method == "GET" ? "follows" : ""},
-             {"Authorization", from_.authorization}}};
+             {"Authorization", from_.authorization}},
+            content};
         try {
             remote::stream server{from_.origin.at, from_.patience};
             if (from_.origin.is_encrypted) {
@@ -155,9 +156,12 @@ std::string to_string(const admin_address& address) {
 }
 
 result<download_outcome, download_failure> download(
-    const admin_address& from, const std::string& target, function_ref<bool(bytes_view)> sink
+    const admin_address& from,
+    const std::string& target,
+    function_ref<bool(bytes_view)> sink,
+    bytes_view body
 ) {
-    return admin_exchange{from, sink}.run("GET", target);
+    return admin_exchange{from, sink}.run(body.empty() ? "GET" : "POST", target, body);
 }
 
 result<void, std::string> confirm_backup(const admin_address& to) {

@@ -47,12 +47,16 @@ struct download_failure {
     bool is_untrusted = false; ///< unreached, because its certificate was refused
 };
 
-/// Sends a GET and passes the body to `sink` as it arrives, until `sink` returns false. Blocks.
-/// `sink` is called only if the status is 200.
+/// Sends a GET, or a POST with a `body`, and passes the body of the answer to `sink` as it arrives,
+/// until `sink` returns false. Blocks. `sink` is called only if the status is 200.
 /// @return a failure if there was no connection, the server was silent for longer than `patience`,
 /// or the connection ended before the body was complete
-[[nodiscard]] result<download_outcome, download_failure>
-download(const admin_address& from, const std::string& target, function_ref<bool(bytes_view)> sink);
+[[nodiscard]] result<download_outcome, download_failure> download(
+    const admin_address& from,
+    const std::string& target,
+    function_ref<bool(bytes_view)> sink,
+    bytes_view body = {}
+);
 
 /// Tells the server that its backup is stored and verified. Only then do its metrics count it.
 /// @return the reason of a failure

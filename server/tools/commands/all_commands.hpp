@@ -12,6 +12,7 @@ namespace conclave {
 [[nodiscard]] int run_mirror(int count, char** values);
 [[nodiscard]] int run_backup(int count, char** values);
 [[nodiscard]] int run_restore(int count, char** values);
+[[nodiscard]] int run_load(int count, char** values);
 [[nodiscard]] int run_convert(int count, char** values);
 [[nodiscard]] int run_follow(int count, char** values);
 [[nodiscard]] int run_switch(int count, char** values);

@@ -4,6 +4,7 @@
 #include "server/tools/maintenance/backup_retention.hpp"
 #include "server/tools/maintenance/progress.hpp"
 #include "server/tools/maintenance/snapshot_file.hpp"
+#include "server/tools/maintenance/tenant_copy.hpp"
 #include "server/tools/maintenance/times.hpp"
 
 #include <conclave/output.hpp>
@@ -98,8 +99,25 @@ answer delete_expired(backup_directory& in, std::size_t kept_count) {
     return fmt::format("deleted {} old snapshots with their transactions\n", expired.size());
 }
 
-answer take_snapshot(backup_directory& into, admin_client& from, std::size_t kept_count) {
-    const auto got = fetch(into, from, "/v1/backup", "snapshot-" + stamp());
+/// The snapshot is that of a cluster whose only data is the tenant.
+result<fetched, std::string>
+fetch_tenant(backup_directory& into, admin_client& from, const std::string& tenant) {
+    auto got = fetch(into, from, "/v1/backup/tenant?tenant=" + tenant, "snapshot-" + stamp());
+    if (!got) {
+        return got;
+    }
+    const auto size = into.rewrite_new(got->file, maintenance::convert_tenant_stream);
+    if (!size) {
+        return unexpected{size.error()};
+    }
+    got->size = *size;
+    return got;
+}
+
+answer take_snapshot(backup_directory& into, admin_client& from, const backup_order& order) {
+    const std::size_t kept_count = order.kept_count;
+    const auto got = order.tenant.empty() ? fetch(into, from, "/v1/backup", "snapshot-" + stamp())
+                                          : fetch_tenant(into, from, order.tenant);
     if (!got) {
         return unexpected{got.error()};
     }
@@ -184,7 +202,8 @@ result<std::string, std::string> take_backup(const backup_order& order) {
     }
     admin_client from{order.from};
     std::string told;
-    const bool may_continue = !opened->manifest().series.empty() && !order.is_whole;
+    const bool may_continue =
+        !opened->manifest().series.empty() && !order.is_whole && order.tenant.empty();
     if (const std::string lost = may_continue ? opened->find_lost_file() : ""; !lost.empty()) {
         fmt::print(
             stderr,
@@ -213,7 +232,7 @@ result<std::string, std::string> take_backup(const backup_order& order) {
             );
         }
     }
-    const answer snapshot = take_snapshot(*opened, from, order.kept_count);
+    const answer snapshot = take_snapshot(*opened, from, order);
     return snapshot ? answer{told + *snapshot} : snapshot;
 }
 

@@ -17,6 +17,7 @@ struct backup_order {
     std::filesystem::path into;
     bool is_whole = false;      ///< take a snapshot even if the new transactions would be enough
     std::size_t kept_count = 0; ///< see `maintenance::expired_series`; 0: keep everything
+    std::string tenant{};       ///< empty: the whole cluster
 };
 
 /// Takes a snapshot, or, if the backup already has one, the transactions since the last backup.

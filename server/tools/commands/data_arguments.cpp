@@ -1,6 +1,10 @@
 #include "server/tools/commands/data_arguments.hpp"
 
+#include "server/tools/commands/command_parser.hpp"
 #include "server/tools/from_zookeeper/import/zookeeper_files.hpp"
+#include "server/tools/maintenance/times.hpp"
+
+#include <conclave/text.hpp>
 
 #include <fmt/format.h>
 
@@ -83,6 +87,46 @@ std::optional<maintenance::data_place> find_place(const std::string& given, std:
         return std::nullopt;
     }
     return find_data(given, {});
+}
+
+void target_arguments::add_options(CLI::App& to) {
+    auto* const by_zxid = add_option(
+        to,
+        "--to-zxid",
+        "ZXID",
+        to_zxid,
+        "Restore the state as of this zxid, such as 0x100000001. Default: the latest state in the "
+        "backup"
+    );
+    add_option(
+        to,
+        "--to-time",
+        "TIME",
+        to_time,
+        "Point-in-time restore: restore the state as of this time, given in UTC, such as "
+        "2026-11-27T20:15:03Z, or in milliseconds since 1970. Default: the latest state in the "
+        "backup"
+    )
+        ->excludes(by_zxid);
+}
+
+std::string
+target_arguments::parse(const CLI::App& given, maintenance::backup_target& target) const {
+    target.at = text::parse_zxid(to_zxid);
+    target.time_ms = maintenance::parse_time(to_time);
+    if (given.count("--to-zxid") > 0 && !target.at) {
+        return fmt::format(
+            "invalid --to-zxid \"{}\": expected a number such as 0x100000001", to_zxid
+        );
+    }
+    if (given.count("--to-time") > 0 && !target.time_ms) {
+        return fmt::format(
+            "invalid --to-time \"{}\": expected a UTC time such as 2026-11-27T20:15:03Z, or "
+            "milliseconds since 1970",
+            to_time
+        );
+    }
+    return {};
 }
 
 } // namespace conclave

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/configuration/load.hpp"
+#include "server/tools/maintenance/backup_state.hpp"
 #include "server/tools/maintenance/data_place.hpp"
 
 #include <CLI/CLI.hpp>
@@ -29,5 +30,17 @@ find_data(const std::string& given, std::string log);
 /// @return nothing if there is an error, which was printed
 [[nodiscard]] std::optional<maintenance::data_place>
 find_place(const std::string& given, std::string log);
+
+/// The options --to-zxid and --to-time.
+struct target_arguments {
+    std::string to_zxid;
+    std::string to_time;
+
+    void add_options(CLI::App& to);
+
+    /// @return an error message if the zxid or the time cannot be parsed; else an empty string
+    [[nodiscard]] std::string
+    parse(const CLI::App& given, maintenance::backup_target& target) const;
+};
 
 } // namespace conclave

@@ -1,15 +1,15 @@
 #include "common/certificates/store_file.hpp"
+#include "server/tools/commands/admin_arguments.hpp"
 #include "server/tools/commands/all_commands.hpp"
 #include "server/tools/commands/backup_command.hpp"
 #include "server/tools/commands/command_parser.hpp"
 #include "server/tools/commands/data_arguments.hpp"
 #include "server/tools/commands/own_endpoint.hpp"
 #include "server/tools/commands/progress_display.hpp"
-#include "server/tools/commands/secret_file.hpp"
 #include "server/tools/maintenance/backup_directory.hpp"
 #include "server/tools/maintenance/times.hpp"
 
-#include <conclave/text.hpp>
+#include <conclave/tenant.hpp>
 
 #include <fmt/format.h>
 
@@ -48,45 +48,15 @@ int verify_backup(const std::string& directory) {
     return wrong.empty() ? EXIT_SUCCESS : exit_failed;
 }
 
-/// "Bearer TOKEN" or "digest NAME:PASSWORD", from the first line of a file.
-result<std::string, std::string>
-read_authorization(const std::string& scheme, const std::string& file) {
-    const auto line = read_secret(file);
-    return line ? result<std::string, std::string>{scheme + " " + *line} : line;
-}
-
 /// The arguments of `conclaved backup`.
-struct backup_arguments {
+struct backup_arguments : admin_arguments {
     std::string directory;
-    std::string address;
     std::string configuration_file;
-    std::string token_file;
-    std::string credentials_file;
+    std::string tenant;
     bool verifies = false;
     bool is_whole = false;
     std::size_t kept_count = 0;
-    remote::tls_files keys;
-    std::int64_t timeout_s = admin_address{}.patience.count();
 };
-
-void add_tls_options(CLI::App& to, remote::tls_files& keys) {
-    add_option(
-        to,
-        "--ca",
-        "FILE",
-        keys.trusted,
-        "With https: the trusted CA certificates (PEM). Default: the system's CAs"
-    );
-    auto* const certificate = add_option(
-        to,
-        "--certificate",
-        "FILE",
-        keys.certificate,
-        "With https: the client certificate (PEM). Default: none"
-    );
-    add_option(to, "--key", "FILE", keys.private_key, "With --certificate: its private key (PEM)")
-        ->needs(certificate);
-}
 
 void add_options(CLI::App& to, backup_arguments& given) {
     to.add_option(
@@ -94,14 +64,8 @@ void add_options(CLI::App& to, backup_arguments& given) {
     )
         ->required()
         ->option_text("DIRECTORY");
-    auto* const admin = add_option(
-        to,
-        "-a,--admin",
-        "[https://]HOST:PORT",
-        given.address,
-        "The admin endpoint of any server of the ensemble. If you list several, separated by "
-        "commas, the first reachable endpoint is used. Default: $CONCLAVE_ADMIN, or localhost:2180"
-    );
+    given.add_options(to);
+    auto* const admin = to.get_option("--admin");
     auto* const server =
         add_option(
             to,
@@ -128,52 +92,21 @@ void add_options(CLI::App& to, backup_arguments& given) {
           "Verify all files of the existing backup instead of taking a new backup"
     )
         ->excludes(admin, server, keep);
-    auto* const token = add_option(
-        to,
-        "--token-file",
-        "FILE",
-        given.token_file,
-        "Authenticate as an operator with the token in the first line of FILE. Default: "
-        "$CONCLAVE_TOKEN_FILE, or the token that the server has created, if it runs on this machine"
-    );
     add_option(
         to,
-        "--credentials-file",
-        "FILE",
-        given.credentials_file,
-        "Authenticate with the NAME:PASSWORD in the first line of FILE (scheme digest)"
+        "--tenant",
+        "NAME",
+        given.tenant,
+        "Back up only this tenant, always in full. Its root certificate suffices"
     )
-        ->excludes(token);
+        ->check([](const std::string& name) {
+            return name == default_tenant
+                       ? "the tenant default has no backup of its own: omit --tenant"
+                       : objection_to_tenant_name(name).value_or("");
+        });
     to.add_flag(
         "--full", given.is_whole, "Take a full snapshot even if an incremental backup is possible"
     );
-    add_option(
-        to,
-        "--timeout",
-        "SECONDS",
-        given.timeout_s,
-        fmt::format(
-            "Give up if the server sends nothing for this long, 1 to 86400. Default: {}",
-            given.timeout_s
-        )
-    )
-        ->check(CLI::Range(1, 86'400));
-    add_tls_options(to, given.keys);
-}
-
-/// The token or password that was given; empty without.
-result<std::string, std::string> authorization_of(const backup_arguments& given) {
-    if (!given.token_file.empty()) {
-        return read_authorization("Bearer", given.token_file);
-    }
-    if (!given.credentials_file.empty()) {
-        return read_authorization("digest", given.credentials_file);
-    }
-    const char* const usual = std::getenv("CONCLAVE_TOKEN_FILE");
-    if (usual != nullptr && usual[0] != '\0') {
-        return read_authorization("Bearer", usual);
-    }
-    return std::string{};
 }
 
 /// Fills in what the options leave open. @return false after an error was printed
@@ -199,33 +132,6 @@ bool apply_configuration(backup_arguments& to) {
         to.token_file = read->values.admin_token_file;
     }
     return true;
-}
-
-/// @return an error message if an argument cannot be used
-result<backup_order, std::string> order_of(const backup_arguments& given) {
-    const char* const usual = std::getenv("CONCLAVE_ADMIN");
-    const std::string addresses = !given.address.empty()                 ? given.address
-                                  : usual != nullptr && usual[0] != '\0' ? usual
-                                                                         : "localhost:2180";
-    const auto authorization = authorization_of(given);
-    if (!authorization) {
-        return unexpected{authorization.error()};
-    }
-    backup_order order{{}, given.directory, given.is_whole, given.kept_count};
-    const auto keys = std::make_shared<remote::tls_client>(given.keys);
-    for (const std::string& each : text::parse_words(addresses)) {
-        auto from = parse_admin_address(each);
-        if (!from) {
-            return unexpected{from.error()};
-        }
-        from->keys = keys;
-        from->patience = std::chrono::seconds{given.timeout_s};
-        from->authorization = *authorization;
-        order.from.push_back(*std::move(from));
-    }
-    return order.from.empty() ? result<backup_order, std::string>{unexpected{
-                                    std::string{"--admin names no admin endpoint"}}}
-                              : order;
 }
 
 } // namespace
@@ -258,13 +164,15 @@ int run_backup(int count, char** values) {
     if (!given.configuration_file.empty() && !apply_configuration(given)) {
         return exit_bad_usage;
     }
-    const auto order = order_of(given);
-    if (!order) {
-        return usage_error(order.error());
+    const auto servers = given.servers();
+    if (!servers) {
+        return usage_error(servers.error());
     }
     const auto taken = [&] {
         const progress_display display;
-        return take_backup(*order);
+        return take_backup(
+            {*servers, given.directory, given.is_whole, given.kept_count, given.tenant}
+        );
     }();
     if (!taken) {
         return failure(taken.error());

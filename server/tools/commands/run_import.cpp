@@ -6,6 +6,7 @@
 #include "server/tools/commands/all_commands.hpp"
 #include "server/tools/commands/command_parser.hpp"
 #include "server/tools/commands/data_arguments.hpp"
+#include "server/tools/commands/import_source.hpp"
 #include "server/tools/commands/progress_display.hpp"
 #include "server/tools/from_etcd/etcd_import.hpp"
 #include "server/tools/from_etcd/key_restore.hpp"
@@ -25,14 +26,6 @@
 namespace conclave {
 
 namespace {
-
-/// The arguments of `conclaved import`.
-struct import_order {
-    std::string source;
-    std::string source_log; ///< empty: the usual place
-    maintenance::data_place into;
-    bool is_snapshot_only = false;
-};
 
 /// ZooKeeper's file need not suit this server, because only its directories matter.
 std::optional<maintenance::data_place> find_source(const import_order& order) {
@@ -137,6 +130,8 @@ int import_from_etcd(migration::etcd_files from, const import_order& order) {
                             : note_etcd(from.database, true, order.into.data_directory);
 }
 
+} // namespace
+
 int import_source(const import_order& order) {
     if (migration::is_key_snapshot(order.source)) {
         return usage_error(
@@ -146,8 +141,6 @@ int import_source(const import_order& order) {
     const auto of_etcd = migration::find_etcd_files(order.source);
     return of_etcd ? import_from_etcd(*of_etcd, order) : import_from_zookeeper(order);
 }
-
-} // namespace
 
 int run_import(int count, char** values) {
     std::vector<std::string> given;

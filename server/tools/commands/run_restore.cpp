@@ -26,8 +26,7 @@ namespace {
 struct restore_order {
     std::string backup;
     maintenance::data_place into;
-    std::string to_zxid;
-    std::string to_time;
+    target_arguments until;
     maintenance::restore_target target;
     std::string subtree;
     std::string file;
@@ -86,24 +85,7 @@ int extract_subtree(const restore_order& order) {
 }
 
 void add_target_options(CLI::App& to, restore_order& order) {
-    auto* const by_zxid = add_option(
-        to,
-        "--to-zxid",
-        "ZXID",
-        order.to_zxid,
-        "Restore the state as of this zxid, such as 0x100000001. Default: the latest state in the "
-        "backup"
-    );
-    add_option(
-        to,
-        "--to-time",
-        "TIME",
-        order.to_time,
-        "Point-in-time restore: restore the state as of this time, given in UTC, such as "
-        "2026-11-27T20:15:03Z, or in milliseconds since 1970. Default: the latest state in the "
-        "backup"
-    )
-        ->excludes(by_zxid);
+    order.until.add_options(to);
     add_option(
         to,
         "--epochs",
@@ -169,25 +151,6 @@ void add_options(CLI::App& to, restore_order& order) {
     file->needs(subtree);
 }
 
-/// @return an error message if the zxid or the time cannot be parsed; else an empty string
-std::string parse_target(const CLI::App& given, restore_order& order) {
-    order.target.at = text::parse_zxid(order.to_zxid);
-    order.target.time_ms = maintenance::parse_time(order.to_time);
-    if (given.count("--to-zxid") > 0 && !order.target.at) {
-        return fmt::format(
-            "invalid --to-zxid \"{}\": expected a number such as 0x100000001", order.to_zxid
-        );
-    }
-    if (given.count("--to-time") > 0 && !order.target.time_ms) {
-        return fmt::format(
-            "invalid --to-time \"{}\": expected a UTC time such as 2026-11-27T20:15:03Z, or "
-            "milliseconds since 1970",
-            order.to_time
-        );
-    }
-    return {};
-}
-
 /// @return an error message if the options do not fit this kind of backup; else an empty string
 std::string check_kind(const restore_order& order) {
     const bool selects = order.target.at || order.target.time_ms || !order.subtree.empty();
@@ -230,7 +193,7 @@ int run_restore(int count, char** values) {
     if (const auto done = parse(command, usage, count, values)) {
         return *done;
     }
-    if (const std::string problem = parse_target(command, order); !problem.empty()) {
+    if (const std::string problem = order.until.parse(command, order.target); !problem.empty()) {
         return usage_error(problem);
     }
     if (const std::string problem = check_kind(order); !problem.empty()) {

@@ -4,7 +4,7 @@
 #include "server/core/etcd/kv/state/access_table.hpp"
 #include "server/core/etcd/kv/state/event_table.hpp"
 #include "server/disk/archive/sha256.hpp"
-#include "server/tools/from_zookeeper/import/import.hpp"
+#include "server/tools/maintenance/founding.hpp"
 #include "server/tools/maintenance/progress.hpp"
 #include "server/tools/maintenance/snapshot_file.hpp"
 #include "server/tools/preflight/free_space.hpp"

@@ -347,6 +347,13 @@ result<std::int64_t, std::string> backup_directory::write_new(
     return write_durably(unverified(file), fetch);
 }
 
+result<std::int64_t, std::string>
+backup_directory::rewrite_new(const std::string& file, converter convert) {
+    return write_new(file, [&](octet_sink sink) {
+        return convert(unverified(file), path_ / scratch_name, sink);
+    });
+}
+
 /// Gives a verified file its name, and writes the manifest, which must have the file.
 result<void, std::string> backup_directory::publish(const std::string& file) {
     std::error_code failed;

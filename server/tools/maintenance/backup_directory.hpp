@@ -94,6 +94,15 @@ public:
     [[nodiscard]] result<std::int64_t, std::string>
     write_new(const std::string& file, function_ref<result<void, std::string>(octet_sink)> fetch);
 
+    /// Gets a file, a directory for its own use, and the sink for the new content.
+    using converter = result<void, std::string> (*)(
+        const std::filesystem::path&, const std::filesystem::path&, octet_sink
+    );
+
+    /// Replaces the content of a new file. @return its size
+    [[nodiscard]] result<std::int64_t, std::string>
+    rewrite_new(const std::string& file, converter convert);
+
     /// Verifies a new snapshot by building its state, and adds it to the manifest.
     [[nodiscard]] result<backup_snapshot, std::string>
     add_snapshot(const std::string& file, std::int64_t size);

@@ -49,6 +49,9 @@ public:
     /// Saves everything. The rows say how far it reaches.
     [[nodiscard]] result<void, std::string> save();
 
+    /// What was saved.
+    [[nodiscard]] auto open_snapshot() { return store_->open_snapshot({}); }
+
 private:
     explicit checkpoint_builder(std::unique_ptr<store::checkpoint_store> opened);
 

@@ -137,4 +137,16 @@ result<void, std::string> founding::finish(zxid last, epoch promised) {
     return {};
 }
 
+replica::history_row imported_history(zxid last, const rows::digest& sum, std::int64_t time_ms) {
+    zab::entry place;
+    place.at = last;
+    jute::writer{place.body}(sum.high, sum.low);
+    replica::history_row row;
+    row.applied.at = {place.at, zab::chain_after({}, place)};
+    row.applied.epochs = {row.applied.at};
+    row.applied.epochs_are_cut = true;
+    row.time_ms = time_ms;
+    return row;
+}
+
 } // namespace conclave::maintenance

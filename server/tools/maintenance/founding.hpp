@@ -1,6 +1,8 @@
 /// Creates a data directory that contains a given state, for an import or a restore.
 #pragma once
 
+#include "server/core/replica/history_row.hpp"
+#include "server/core/rows/digest.hpp"
 #include "server/core/zab/entry.hpp"
 #include "server/disk/log/data_directory.hpp"
 #include "server/tools/maintenance/data_place.hpp"
@@ -47,5 +49,10 @@ private:
     std::filesystem::path building_;
     bool is_finished_ = false;
 };
+
+/// Describes a history that begins with a state of another system. Its chain depends on `sum`, so
+/// servers with different states do not take each other for equal. It has no secret yet.
+[[nodiscard]] replica::history_row
+imported_history(zxid last, const rows::digest& sum, std::int64_t time_ms);
 
 } // namespace conclave::maintenance

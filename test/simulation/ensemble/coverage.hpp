@@ -103,6 +103,7 @@ struct coverage {
     std::uint64_t long_orders_interrupted{};
     std::uint64_t members_upgraded{};
     std::uint64_t tenants_deleted = 0;
+    std::uint64_t tenants_loaded = 0;
     std::uint64_t tenant_writes_over_quota = 0;
     std::uint64_t neighbor_reads = 0;
 

@@ -76,6 +76,7 @@ simulation::seed_report run(std::uint64_t seed, const options& given) {
             told.counters[name] = value;
         });
         if (given.has_tenants) {
+            told.counters["sightings of a loaded tenant"] = result.reached.tenants_loaded;
             told.counters["tenants deleted"] = result.reached.tenants_deleted;
             told.counters["writes of neighbors refused for their quota"] =
                 result.reached.tenant_writes_over_quota;

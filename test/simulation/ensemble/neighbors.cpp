@@ -71,6 +71,9 @@ void neighbors::act_as_operator() {
 void neighbors::change_tenants(server& at) {
     using enum tenant_limit;
     tenants::router& all = at.running->tenants();
+    if (all.find("gray") != nullptr && random_.chance(0.5)) {
+        return load_gray(at);
+    }
     tenant_change next{tenant_change::verb::create, bytes{subject::red}};
     if (all.find(subject::red) != nullptr) {
         next.name = all.find("blue") == nullptr || random_.chance(0.2) ? "blue" : "gray";
@@ -85,7 +88,30 @@ void neighbors::change_tenants(server& at) {
             reached_.tenants_deleted += deletes ? 1 : 0;
         }
     }
-    static_cast<void>(all.changes().submit(next, host_.clock_of(at)));
+    static_cast<void>(all.changes().submit(encode(next), host_.clock_of(at)));
+}
+
+/// Sends steps of a load without awaiting them, so that they also arrive twice, or not at all.
+void neighbors::load_gray(server& at) {
+    using enum entries::tenant_load::verb;
+    tenants::router& all = at.running->tenants();
+    bytes part;
+    entries::tenant_load::append_row(
+        part, conclave::rows::table::meta, "unknown", "to this release"
+    );
+    entries::tenant_load step{begin, "gray", 1 + random_.below(3), all.find("gray")->id()};
+    step.revision = std::numeric_limits<std::int64_t>::max();
+    step.seen = zxid{epoch{static_cast<std::uint32_t>(random_.below(100))}, 7};
+    step.replaces_data = step.rewinds = random_.chance(0.7);
+    for (const auto next : {begin, rows, publish}) {
+        step.what = next;
+        step.rows = next == rows ? part : bytes_view{};
+        if (random_.chance(0.9)) {
+            static_cast<void>(all.changes().submit(encode(step), host_.clock_of(at)));
+        }
+        step.checksum = next == rows ? step.checksum_after() : 0;
+    }
+    reached_.tenants_loaded += all.listed().find("gray")->load_token != 0 ? 1 : 0;
 }
 
 // ---- clients ----
@@ -259,7 +285,7 @@ bool neighbors::is_settled() const {
             return other.zookeeper(at).sessions().count() == 0 &&
                    other.etcd(at).leases().count() == 0 &&
                    !other.etcd(at).keys().has_unfinished() &&
-                   at.tenants().listed().deleted().empty();
+                   at.tenants().listed().deleted().empty() && at.tenants().listed().loads().empty();
         });
     });
 }

@@ -7,8 +7,8 @@
 namespace conclave::ensemble {
 
 /// Each neighbor uses the paths and keys of the subject. It writes, compacts, holds sessions and
-/// leases, and fills its quota. All that it reads must carry its own mark. `gray` is deleted and
-/// created again and again, and each incarnation has another mark.
+/// leases, and fills its quota. All that it reads must carry its own mark. `gray` is deleted,
+/// created and loaded again and again, and each incarnation has another mark.
 class neighbors {
 public:
     neighbors(
@@ -51,6 +51,7 @@ private:
 
     void act_as_operator();
     void change_tenants(server& at);
+    void load_gray(server& at);
     void act(visitor& as);
     void connect(visitor& as, server& to);
     void disconnect(visitor& as);

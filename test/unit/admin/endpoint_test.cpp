@@ -668,7 +668,7 @@ endpoint_settings with_backups(const snapshot_command_policy& policy) {
             return barrier_state::reached;
         };
     };
-    configured.backups.open = [](backup_format, zxid at) {
+    configured.backups.open = [](backup_format, zxid at, const bytes&) {
         return [at](replica::instant) {
             return std::optional{result<opened_backup, bytes>{
                 opened_backup{std::make_shared<small_backup>(), at, 4}}};

@@ -88,8 +88,7 @@ void key_quota::on_refusal() {
         log(log_level::warning,
             "alarm NOSPACE raised: a write of an etcd client exceeds {}, so "
             "puts and new leases are refused size_bytes={} quota_bytes={}. Run etcdctl compact, "
-            "defrag and alarm disarm; delete keys first if they fill the quota without their "
-            "history",
+            "defrag and alarm disarm; conclave why full shows what else fills the quota",
             tenant_.empty() ? "etcd.quotaBackendBytes" : "the bytes of tenant " + tenant_,
             used_size(),
             settings_.quota);

@@ -51,11 +51,12 @@ tree_filling::index_row(bytes_view path, const node_head& head) const {
 void tree_filling::put(
     bytes_view path, const node_head& head, bytes_view acl, std::optional<bytes_view> data
 ) {
-    const node_key key{hash_seed_, path};
+    const node_key key = key_of(path);
     const bytes record = encode_node(head, acl, data, key.long_name());
     digest_ += node_digest(path, record);
     ++node_count_;
     data_size_ += static_cast<std::int64_t>(path.size() + (data ? data->size() : 0));
+    stored_size_ += std::ssize(path) + std::ssize(record);
     rows_.insert(rows::table::node, key.view(), record);
     if (const auto index = index_row(path, head)) {
         rows_.insert(index->first, index->second, path);
@@ -63,11 +64,12 @@ void tree_filling::put(
 }
 
 void tree_filling::erase(bytes_view path) {
-    const node_key key{hash_seed_, path};
+    const node_key key = key_of(path);
     const bytes_view record = rows_.get(rows::table::node, key.view()).value();
     const node_view node = must_decode(path, record);
     digest_ -= node_digest(path, record);
     --node_count_;
+    stored_size_ -= std::ssize(path) + std::ssize(record);
     data_size_ -= static_cast<std::int64_t>(path.size()) + node.data_size();
     if (const auto index = index_row(path, node.head)) {
         rows_.erase(index->first, index->second);
@@ -76,11 +78,11 @@ void tree_filling::erase(bytes_view path) {
 }
 
 bool tree_filling::contains(bytes_view path) const {
-    return rows_.get(rows::table::node, node_key{hash_seed_, path}.view()).has_value();
+    return rows_.get(rows::table::node, key_of(path).view()).has_value();
 }
 
 std::optional<node_view> tree_filling::find(bytes_view path) const {
-    const auto record = rows_.get(rows::table::node, node_key{hash_seed_, path}.view());
+    const auto record = rows_.get(rows::table::node, key_of(path).view());
     return record ? std::optional{must_decode(path, *record)} : std::nullopt;
 }
 
@@ -113,6 +115,9 @@ void tree_filling::finish() {
     rows_.put(rows::table::meta, hash_seed_row, rows::encode_checked(hash_seed_));
     const counters_record counters{node_count_, data_size_, digest_.high, digest_.low};
     rows_.put(rows::table::meta, counters_row, rows::encode_checked(counters));
+    if (rows_.is_of_tenant()) {
+        rows_.put(rows::table::meta, stored_size_row, rows::encode_checked(stored_size_));
+    }
 }
 
 } // namespace conclave::tree

@@ -4,6 +4,7 @@
 #include "server/core/rows/write_buffer.hpp"
 #include "server/core/zookeeper/tree/digest.hpp"
 #include "server/core/zookeeper/tree/node.hpp"
+#include "server/core/zookeeper/tree/node_key.hpp"
 
 #include <conclave/types.hpp>
 
@@ -44,6 +45,10 @@ public:
     [[nodiscard]] rows::digest current_digest() const { return digest_; }
 
 private:
+    [[nodiscard]] node_key key_of(bytes_view path) const {
+        return {hash_seed_, path, rows_.key_size_max()};
+    }
+
     /// The row that lists an ephemeral or expiring node; nothing for other nodes.
     [[nodiscard]] std::optional<std::pair<rows::table, bytes>>
     index_row(bytes_view path, const node_head& head) const;
@@ -52,6 +57,7 @@ private:
     std::uint64_t hash_seed_;
     std::int64_t node_count_ = 0;
     std::int64_t data_size_ = 0;
+    std::int64_t stored_size_ = 0; ///< for the rows of a tenant, which must be empty at first
     rows::digest digest_;
 };
 

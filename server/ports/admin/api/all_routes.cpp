@@ -51,6 +51,7 @@ void add_data_routes(route_table& to, const route_context& context) {
     add_node_routes(unguarded, context);
     add_lock_routes(unguarded, context);
     add_key_routes(unguarded, context);
+    add_size_route(unguarded, context);
     add_session_routes(unguarded, context);
     const auto has_data = std::make_shared<bool>(false); // once true, the core is not asked again
     for (route each : unguarded.all()) {
@@ -115,7 +116,7 @@ constexpr bytes_view paths_for_etcd[] = {
     "/metrics",         "/v1/ensemble",   "/v1/history",       "/v1/key-events", "/v1/key-export",
     "/v1/key-history",  "/v1/key-locks",  "/v1/key-watchers",  "/v1/keys",       "/v1/leadership",
     "/v1/leases",       "/v1/leases/*",   "/v1/status",        "/v1/top",        "/v1/why/disk",
-    "/v1/why/key-lock", "/v1/why/leases", "/v1/why/no-leader", "/v1/why/slow",
+    "/v1/why/key-lock", "/v1/why/leases", "/v1/why/no-leader", "/v1/why/slow",   "/v1/sizes",
 };
 
 bool is_for_etcd(const route& which) {
@@ -134,6 +135,7 @@ void add_routes_of_both_protocols(route_table& to, const route_parts& parts) {
     add_write_routes(to, parts.clients);
     add_operator_routes(to, parts.context, parts.clients);
     add_tenant_routes(to, parts.context);
+    add_tenant_load_routes(to, parts.context);
     add_watch_routes(to, parts.watches);
     add_key_write_routes(to, parts.calls, parts.value_size_max);
     add_key_export_route(to, parts.calls);

@@ -11,6 +11,7 @@ enum class backup_content {
     znodes,       ///< a snapshot in ZooKeeper's format
     keys,         ///< a snapshot in etcd's format
     transactions, ///< of use only to a client that has the earlier ones, and confirms that
+    tenant,
 };
 
 /// True if a download that begins now would have all data of the clients. Core thread.
@@ -29,6 +30,7 @@ counts_as_backup(const core::server& of, backup_content content, bool is_current
     case backup_content::keys:
         return is_current && !has_tenants && !znodes.has_client_data();
     case backup_content::transactions:
+    case backup_content::tenant:
         break;
     }
     return false;

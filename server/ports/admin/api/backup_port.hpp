@@ -29,6 +29,7 @@ public:
 enum class backup_format {
     conclave,  ///< a snapshot stream (docs/formats/checkpoint.md)
     zookeeper, ///< a snapshot file of ZooKeeper's
+    tenant,    ///< the stream of one tenant (docs/formats/tenants.md)
 };
 
 struct opened_backup {
@@ -71,7 +72,7 @@ struct backup_port {
     std::function<barrier_poll()> make_barrier;
 
     /// Asks for a consistent state that holds everything up to `at_least`. Any thread.
-    std::function<backup_poll(backup_format, zxid at_least)> open;
+    std::function<backup_poll(backup_format, zxid at_least, bytes tenant)> open;
 
     /// An archive of transactions (docs/formats/backup.md); an error message if the log does not
     /// reach back so far. Waits for the disk; any thread but the core's.

@@ -135,7 +135,7 @@ public:
     /// Waits for a state that holds everything up to `at_least`, then calls `then` with it.
     template <class Then>
     void open(backup_format format, zxid at_least, Then then) {
-        await_opened(desk_.port.open(format, at_least), std::move(then));
+        await_opened(desk_.port.open(format, at_least, asked_.by.tenant), std::move(then));
     }
 
     template <class Then>
@@ -332,6 +332,22 @@ void answer_backup(backup_desk& desk, const routed_request& asked) {
     });
 }
 
+void answer_tenant_backup(backup_desk& desk, const routed_request& asked) {
+    if (asked.by.tenant.empty()) {
+        return asked.exchange->respond(problem(
+            400,
+            "the tenant default has no backup of its own: name another one, or back up the cluster"
+        ));
+    }
+    if (const auto transfer = admit(desk, asked, backup_content::tenant)) {
+        transfer->when_current(backup_format::tenant, [transfer](zxid applied) {
+            transfer->open(backup_format::tenant, applied, [transfer](opened_backup opened) {
+                transfer->send(std::move(opened.source), transfer->head_of_backup(opened.at));
+            });
+        });
+    }
+}
+
 void answer_log(backup_desk& desk, const routed_request& asked) {
     const auto from = parse_zxid(asked.asked().parameter("from").value_or(bytes_view{}));
     if (!from) {
@@ -469,6 +485,16 @@ void add_backup_routes(
         };
     };
     to.add({"GET", "/v1/backup", operation::back_up, with_desk(answer_backup)});
+    // Tenants have a desk of their own, so that they cannot keep the operator's backups out.
+    const auto of_tenants = std::make_shared<backup_desk>(*desk);
+    to.add(
+        {"GET",
+         "/v1/backup/tenant",
+         operation::operate,
+         [of_tenants](const routed_request& asked) {
+             answer_tenant_backup(*of_tenants, asked);
+         }}
+    );
     to.add({"GET", "/v1/backup/log", operation::back_up, with_desk(answer_log)});
     to.add({"POST", "/v1/backup/confirmation", operation::back_up, with_desk(answer_confirmation)});
     to.add({"POST", "/v1/restore", operation::operate, {}, 0, refusal_of_restore});

@@ -23,21 +23,7 @@ struct node_facts {
 
 /// The quota that the node falls under.
 std::optional<quota_facts> quota_over(const tree::tree& nodes, bytes_view path) {
-    const std::optional<tree::quota_status> found =
-        nodes.has_quotas() ? nodes.quota_of(path) : std::nullopt;
-    if (!found) {
-        return std::nullopt;
-    }
-    const tree::quota_usage used = found->usage.value_or(tree::quota_usage{});
-    const auto strictest = [](std::int64_t soft, std::int64_t hard) {
-        return hard >= 0 ? hard : soft;
-    };
-    return quota_facts{
-        bytes{found->prefix},
-        strictest(found->limits.count, found->limits.count_hard),
-        strictest(found->limits.bytes, found->limits.bytes_hard),
-        used.count,
-        used.bytes};
+    return nodes.has_quotas() ? nodes.quota_of(path).transform(facts_of_quota) : std::nullopt;
 }
 
 void get_node(const route_context& context, const routed_request& asked) {

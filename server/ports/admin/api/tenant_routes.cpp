@@ -1,7 +1,6 @@
 /// /v1/tenants: operators list, create, change and delete tenants.
+#include "server/ports/admin/api/tenant_changes.hpp"
 #include "server/ports/admin/routing/api_json.hpp"
-#include "server/ports/admin/routing/pretty_json.hpp"
-#include "server/ports/admin/routing/route_context.hpp"
 
 #include <conclave/text.hpp>
 
@@ -118,90 +117,6 @@ result<std::vector<entries::limit_value>, bytes> tenant_limits_in(const bytes& t
     return limits;
 }
 
-/// `is`: nothing if the change was not applied in time.
-http_response answer_to_change(const tenant_change& what, std::optional<tenants::outcome> is) {
-    using enum tenants::outcome;
-    if (!is) {
-        return problem(
-            503,
-            "the change was not confirmed in time, and may still take effect: see /readyz, and "
-            "list the tenants"
-        );
-    }
-    switch (*is) {
-    case done:
-        break;
-    case exists:
-        return problem(409, fmt::format("the tenant {} exists already", what.name));
-    case not_found:
-        return problem(404, fmt::format("there is no tenant {}", what.name));
-    case too_many:
-        return problem(
-            409,
-            fmt::format(
-                "a cluster has at most {} tenants: delete one first", tenants::tenant_count_max
-            )
-        );
-    case crossed_timeouts:
-        return problem(400, "the minimum session timeout would exceed the maximum: change both");
-    case old_member:
-        return problem(
-            409,
-            "a member runs a release without tenants, or has not been seen since its upgrade: "
-            "upgrade all members first"
-        );
-    case no_space:
-        return problem(507, "the disk is full, so nothing was changed: see /v1/why/disk");
-    case no_leader:
-        return problem(
-            503, "the leader is missing or has changed, so nothing was changed: try again"
-        );
-    }
-    const bool is_new = what.what == tenant_change::verb::create;
-    return {is_new ? 201U : 200U, "application/json", compact({{"name", what.name}}) + "\n", {}};
-}
-
-/// One change, from its submission to its answer.
-struct pending_change {
-    const route_context& context;
-    routed_request asked;
-    tenant_change what;
-    tenants::operator_changes::ticket ticket = 0;
-    int polls_left = 1500;
-
-    void poll() const {
-        context.core.command(
-            [ticket = ticket, is_last = polls_left == 0](server_view& view, replica::instant) {
-                const auto is = view.tenant_changes().outcome_of(ticket);
-                if (is || is_last) {
-                    view.tenant_changes().forget(ticket);
-                }
-                return is;
-            },
-            [next = *this](std::optional<tenants::outcome> is) mutable {
-                constexpr std::chrono::milliseconds pause{5};
-                if (is || next.polls_left-- == 0) {
-                    return next.finish(is);
-                }
-                next.context.call_after(pause, [next] { next.poll(); });
-            }
-        );
-    }
-
-    void finish(std::optional<tenants::outcome> is) const {
-        constexpr std::array<bytes_view, 3> operations{"createTenant", "setTenant", "deleteTenant"};
-        note(
-            context.audit,
-            asked.asked(),
-            asked.by.who,
-            operations.at(static_cast<std::size_t>(what.what)),
-            what.name,
-            is == tenants::outcome::done
-        );
-        asked.exchange->respond(answer_to_change(what, is));
-    }
-};
-
 void change_tenant(
     const route_context& context, tenant_change::verb verb, const routed_request& asked
 ) {
@@ -213,14 +128,14 @@ void change_tenant(
     if (!limits) {
         return asked.exchange->respond(problem(400, limits.error()));
     }
-    const tenant_change what{verb, name, *std::move(limits)};
-    context.core.command(
-        [what](server_view& view, replica::instant now) {
-            return view.tenant_changes().submit(what, now);
-        },
-        [&context, asked, what](tenants::operator_changes::ticket ticket) {
-            pending_change{context, asked, what, ticket}.poll();
-        }
+    constexpr std::array<bytes_view, 3> operations{"createTenant", "setTenant", "deleteTenant"};
+    submit_change(
+        context,
+        asked,
+        {name,
+         encode(tenant_change{verb, name, *std::move(limits)}),
+         operations.at(std::to_underlying(verb)),
+         verb == tenant_change::verb::create ? 201U : 200U}
     );
 }
 

@@ -19,11 +19,12 @@ void get_tenant_metrics(const route_context& context, const routed_request& aske
 
 bool is_offered_to_tenants(const route& which) {
     constexpr bytes_view read_paths[] = {
-        "/metrics",          "/v1/acls/*",       "/v1/children/*", "/v1/key-history",
-        "/v1/key-locks",     "/v1/key-watchers", "/v1/keys",       "/v1/leases",
-        "/v1/leases/*",      "/v1/locks",        "/v1/sessions",   "/v1/sessions/*",
-        "/v1/top",           "/v1/why/key-lock", "/v1/why/leases", "/v1/why/lock/*",
-        "/v1/why/session/*", "/v1/why/sessions", "/v1/why/slow",   "/v1/znodes/*",
+        "/metrics",          "/v1/acls/*",        "/v1/children/*", "/v1/key-history",
+        "/v1/key-locks",     "/v1/key-watchers",  "/v1/keys",       "/v1/leases",
+        "/v1/leases/*",      "/v1/locks",         "/v1/sessions",   "/v1/sessions/*",
+        "/v1/top",           "/v1/why/key-lock",  "/v1/why/leases", "/v1/why/lock/*",
+        "/v1/why/session/*", "/v1/why/sessions",  "/v1/why/slow",   "/v1/znodes/*",
+        "/v1/sizes",         "/v1/backup/tenant",
     };
     return (which.method == "GET" && std::ranges::contains(read_paths, which.path)) ||
            (which.method == "DELETE" && which.path == "/v1/sessions/*");
@@ -44,13 +45,14 @@ tenant_scopes::scope::scope(const route_context& whole, local_clients& clients, 
     routes.add({"GET", "/metrics", operation::read_metrics, context.serving(get_tenant_metrics)});
     add_node_routes(routes, context);
     add_lock_routes(routes, context);
+    add_size_route(routes, context);
     add_key_routes(routes, context);
     add_session_routes(routes, context);
     add_why_routes(routes, context);
     add_operator_routes(routes, context, clients);
 }
 
-void tenant_scopes::serve(const routed_request& asked) {
+void tenant_scopes::serve(const route& of_whole, const routed_request& asked) {
     whole_.core.ask_at_once(
         [name = asked.by.tenant](const server_view& view, replica::instant)
             -> std::optional<http_response> {
@@ -62,9 +64,12 @@ void tenant_scopes::serve(const routed_request& asked) {
             }
             return std::nullopt;
         },
-        [this, asked](std::optional<http_response> refusal) {
+        [this, &of_whole, asked](std::optional<http_response> refusal) {
             if (refusal) {
                 return asked.exchange->respond(*std::move(refusal));
+            }
+            if (of_whole.path == "/v1/backup/tenant") { // it reads the disk, not a view
+                return of_whole.serve(asked);
             }
             const bytes& name = asked.by.tenant;
             const scope& own = scopes_.try_emplace(name, whole_, clients_, name).first->second;

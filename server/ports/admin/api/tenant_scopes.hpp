@@ -20,7 +20,7 @@ public:
         : whole_(whole), clients_(clients) {}
 
     /// Precondition: its route `is_offered_to_tenants`, and its caller has a tenant.
-    void serve(const routed_request& asked);
+    void serve(const route& of_whole, const routed_request& asked);
 
     /// Forgets what waits for answers.
     void clear();

@@ -3,6 +3,7 @@
 
 #include "server/core/status.hpp"
 #include "server/core/zookeeper/service/observations.hpp"
+#include "server/core/zookeeper/tree/tree.hpp"
 #include "server/ports/admin/facts/health.hpp"
 #include "server/ports/admin/facts/key_facts.hpp"
 #include "server/ports/admin/facts/load_facts.hpp"
@@ -112,14 +113,21 @@ struct summary {
     std::optional<replica::latency_histogram> times; ///< if they are durations, all of them
 };
 
-/// What a quota below "/" allows, and what is used. -1: no limit.
+/// What a quota allows, and what is used. -1: no limit.
 struct quota_facts {
-    std::string top_name; ///< "a" for "/a"
+    std::string path;
     std::int64_t count_limit = -1;
     std::int64_t bytes_limit = -1;
     std::int64_t count_used = 0;
     std::int64_t bytes_used = 0;
+    std::string tenant{}; ///< empty: `default`
 };
+
+/// A hard limit counts before a soft one.
+[[nodiscard]] quota_facts facts_of_quota(const tree::quota_status& of);
+
+/// ZooKeeper's sums for each znode right below "/". Their paths lack the slash.
+[[nodiscard]] std::vector<quota_facts> sum_by_namespace(const std::vector<quota_facts>& all);
 
 /// How many transactions a follower has not acknowledged. If it is in an earlier epoch than the
 /// leader's history, those of that epoch are not known here: it is at least so many.

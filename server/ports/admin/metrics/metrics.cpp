@@ -170,9 +170,9 @@ void add_watch_events(list& out, const core::counters& counted) {
 }
 
 void add_quotas(list& out, const std::vector<quota_facts>& quotas) {
-    for (const quota_facts& each : quotas) {
+    for (const quota_facts& each : sum_by_namespace(quotas)) {
         const auto name = [&each](const char* what) {
-            return fmt::format("{}_quota_{}_per_namespace", each.top_name, what);
+            return fmt::format("{}_quota_{}_per_namespace", each.path, what);
         };
         out.push_back({name("count_limit"), each.count_limit});
         out.push_back({name("count_usage"), each.count_used});

@@ -163,7 +163,7 @@ json quota_json(const quota_facts& quota) {
         return value < 0 ? json(nullptr) : json(value);
     };
     return {
-        {"path", quota.top_name},
+        {"path", quota.path},
         {"count_limit", limit(quota.count_limit)},
         {"count_used", quota.count_used},
         {"bytes_limit", limit(quota.bytes_limit)},

@@ -96,6 +96,8 @@ void add_lock_routes(route_table& to, const route_context& context);
 void add_key_routes(route_table& to, const route_context& context);
 void add_history_route(route_table& to, const route_context& context);
 void add_tenant_routes(route_table& to, const route_context& context);
+void add_tenant_load_routes(route_table& to, const route_context& context);
+void add_size_route(route_table& to, const route_context& context);
 void add_asset_routes(route_table& to, const access::policy& policy);
 
 class local_clients;

@@ -5,6 +5,7 @@
 #include <conclave/server_list.hpp>
 #include <conclave/text.hpp>
 
+#include <ranges>
 #include <utility>
 
 namespace conclave::admin {
@@ -277,33 +278,36 @@ network_facts server_view::network_now() const {
 }
 
 std::vector<quota_facts> server_view::quotas(const access::caller& by) const {
-    constexpr std::size_t count_max = 1000;
+    constexpr std::size_t count_max = 10'000;
     std::vector<quota_facts> found;
     const tree::tree& nodes = zookeeper().nodes();
-    if (!nodes.has_quotas()) {
-        return found;
-    }
-    std::vector<bytes> names;
-    nodes.for_each_child("/zookeeper/quota", [&](bytes_view name) {
-        names.emplace_back(name);
-        return names.size() < count_max;
-    });
     visible_names visible{*this, by};
-    for (const bytes& name : names) {
-        const bytes path = "/" + name;
-        const std::optional<tree::quota_status> quota = nodes.quota_of(path);
-        if (!quota || quota->prefix != path || !visible.shows(path)) {
+    for (const auto& [prefix, armed] : nodes.quotas().all() | std::views::take(count_max)) {
+        const std::optional<tree::quota_status> status = nodes.quota_of(prefix);
+        if (!status || !visible.shows(prefix)) {
             continue;
         }
-        const tree::quota_limits& limits = quota->limits;
-        const tree::quota_usage used = quota->usage.value_or(tree::quota_usage{});
-        found.push_back(
-            {name,
-             limits.count_hard >= 0 ? limits.count_hard : limits.count,
-             limits.bytes_hard >= 0 ? limits.bytes_hard : limits.bytes,
-             used.count,
-             used.bytes}
-        );
+        const quota_facts facts = facts_of_quota(*status);
+        // A deeper one without sizes only holds rate limits, which ZooKeeper does not have.
+        if (facts.count_limit >= 0 || facts.bytes_limit >= 0 || prefix.rfind('/') == 0) {
+            found.push_back(facts);
+        }
+    }
+    return found;
+}
+
+/// The names in other tenants are for operators only.
+std::vector<quota_facts> server_view::quotas_of_tenants(const access::caller& by) const {
+    std::vector<quota_facts> found;
+    for (const auto& [name, listed] : replica_.tenants().listed().all()) {
+        if (by.is != access::role::operator_ ||
+            !replica_.tenants().find(name)->zookeeper().nodes().has_quotas()) {
+            continue;
+        }
+        for (quota_facts& each : of_tenant(name).value().quotas(by)) {
+            each.tenant = name;
+            found.push_back(std::move(each));
+        }
     }
     return found;
 }

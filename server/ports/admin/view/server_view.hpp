@@ -140,9 +140,9 @@ public:
     [[nodiscard]] key_facts keys_now() const;
     [[nodiscard]] load_facts load_now(const access::caller& by, replica::instant now) const;
 
-    /// Quotas of the nodes right below "/", which ZooKeeper calls namespaces; the first thousand. A
-    /// hard limit counts before a soft one.
+    /// The first 10,000.
     [[nodiscard]] std::vector<quota_facts> quotas(const access::caller& by) const;
+    [[nodiscard]] std::vector<quota_facts> quotas_of_tenants(const access::caller& by) const;
 
     [[nodiscard]] connection_facts facts_of(const zookeeper::connection& which) const;
 

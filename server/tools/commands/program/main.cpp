@@ -23,6 +23,7 @@ constexpr named_command commands[] = {
     {"doctor", conclave::run_doctor},
     {"backup", conclave::run_backup},
     {"restore", conclave::run_restore},
+    {"load", conclave::run_load},
     {"mirror", conclave::run_mirror},
     {"convert", conclave::run_convert},
     {"follow", conclave::run_follow},

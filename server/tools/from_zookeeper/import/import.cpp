@@ -122,18 +122,6 @@ outcome build(zookeeper_import& read, const std::filesystem::path& at, import_re
 
 } // namespace
 
-replica::history_row imported_history(zxid last, const rows::digest& sum, std::int64_t time_ms) {
-    zab::entry place;
-    place.at = last;
-    jute::writer{place.body}(sum.high, sum.low);
-    replica::history_row row;
-    row.applied.at = {place.at, zab::chain_after({}, place)};
-    row.applied.epochs = {row.applied.at};
-    row.applied.epochs_are_cut = true;
-    row.time_ms = time_ms;
-    return row;
-}
-
 result<import_report, std::string> import_zookeeper(
     txnlog::file_system& files,
     const std::string& data_directory,

@@ -42,9 +42,4 @@ struct import_report {
 
 [[nodiscard]] std::string to_text(const import_report& report);
 
-/// Describes a history that begins with a state of another system. Its chain depends on `sum`, so
-/// servers with different states do not take each other for equal. It has no secret yet.
-[[nodiscard]] replica::history_row
-imported_history(zxid last, const rows::digest& sum, std::int64_t time_ms);
-
 } // namespace conclave::maintenance

@@ -4,6 +4,7 @@
 #include "server/tools/from_zookeeper/import/import.hpp"
 #include "server/tools/from_zookeeper/import/zookeeper_files.hpp"
 #include "server/tools/from_zookeeper/takeover/refusal.hpp"
+#include "server/tools/maintenance/founding.hpp"
 
 #include <algorithm>
 

@@ -218,6 +218,16 @@ void event_table::for_each_size(
     rows_.scan_from(table::kv_event, {}, place_key{from}.view(), visit_row, rows::value_part::none);
 }
 
+void event_table::for_each_key_size(const change_place& from, key_size_visitor visit) const {
+    const auto visit_row = [&](bytes_view key, bytes_view value) {
+        const change_place at = decode_place(key);
+        return visit(at, decode_event(at, value, false, true).key, key.size() + value.size());
+    };
+    rows_.scan_from(
+        table::kv_event, {}, place_key{from}.view(), visit_row, rows::value_part::first_page
+    );
+}
+
 void event_table::for_each(const change_place& from, part wanted, visitor visit) const {
     rows_.scan_from(
         table::kv_event,

@@ -77,6 +77,12 @@ public:
         const change_place& from, function_ref<bool(const change_place& at, std::size_t size)> visit
     ) const;
 
+    using key_size_visitor =
+        function_ref<bool(const change_place& at, bytes_view key, std::size_t size)>;
+
+    /// Does the same with the keys and the stored sizes.
+    void for_each_key_size(const change_place& from, key_size_visitor visit) const;
+
 private:
     enum class part { head, all };
 

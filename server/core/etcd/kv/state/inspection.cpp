@@ -31,6 +31,16 @@ void inspection::for_each_size(bytes_view from, size_visitor visit) const {
     );
 }
 
+void inspection::for_each_change_size(const change_place& from, event_table::key_size_visitor visit)
+    const {
+    state_.content_->keys().events().for_each_key_size(from, visit);
+}
+
+bool inspection::is_live(const change_place& at, bytes_view key) const {
+    const std::optional<key_row> row = state_.content_->keys().keys().find(key);
+    return row && !row->is_deleted() && row->record().changes.newest == at;
+}
+
 std::optional<key_value> inspection::change_before(bytes_view key, std::int64_t revision) const {
     const versions& stored = state_.content_->keys();
     const std::int64_t last = std::min(revision - 1, state_.revision());

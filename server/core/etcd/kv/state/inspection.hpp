@@ -1,6 +1,7 @@
 /// Reads keys and leases for operators, in ways that etcd's API does not have.
 #pragma once
 
+#include "server/core/etcd/kv/state/event_table.hpp"
 #include "server/core/etcd/kv/state/state.hpp"
 
 #include <conclave/function_ref.hpp>
@@ -29,6 +30,12 @@ public:
     /// Visits the same keys as `for_each_key`, with the sizes of their values, and reads no value.
     /// The sizes include the changes of an unfinished order.
     void for_each_size(bytes_view from, size_visitor visit) const;
+
+    /// Visits all changes that this server keeps, from that place on.
+    void for_each_change_size(const change_place& from, event_table::key_size_visitor visit) const;
+
+    /// True if that change holds the current value of its key.
+    [[nodiscard]] bool is_live(const change_place& at, bytes_view key) const;
 
     /// The last change of a key before a revision; a deletion has version 0. Nothing if there is
     /// none, or if a compaction has removed it.
