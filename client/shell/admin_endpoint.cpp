@@ -211,7 +211,8 @@ outcome<json> ask_admin(
     std::string_view target,
     const std::string& token_file,
     std::string_view method,
-    std::string_view body
+    std::string_view body,
+    std::chrono::milliseconds patience
 ) {
     const auto proof = proof_in(token_file);
     if (!proof) {
@@ -225,8 +226,9 @@ outcome<json> ask_admin(
             : fmt::format("{}{}tenant={}", target, target.contains('?') ? '&' : '?', in.tenant());
     std::optional<exchange> call;
     const auto send = [&](const http_address& to, const http_call& request) {
-        const auto limit =
-            std::min<std::chrono::milliseconds>(answer_limit, in.chosen().operation_limit);
+        const auto limit = std::max(
+            patience, std::min<std::chrono::milliseconds>(answer_limit, in.chosen().operation_limit)
+        );
         return call.emplace(send_http(in.loop(), to, security, request, reading::whole))
             .take_answer({clock::now() + limit});
     };

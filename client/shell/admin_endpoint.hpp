@@ -50,7 +50,8 @@ void learn_tenant(shell& in);
     std::string_view target,
     const std::string& token_file,
     std::string_view method = "GET",
-    std::string_view body = {}
+    std::string_view body = {},
+    std::chrono::milliseconds patience = {}
 );
 
 } // namespace conclave::shell

@@ -1,5 +1,6 @@
 /// The commands of the shell, each with its page of the manual.
 #include "client/shell/cert/command.hpp"
+#include "client/shell/commands/sizes.hpp"
 #include "client/shell/commands/tenants.hpp"
 #include "client/shell/keys/command.hpp"
 #include "client/shell/manual.hpp"
@@ -261,16 +262,22 @@ manual_section key_commands() {
         {
             {local(own("kv", 1, any, 0, keys::run)),
              "ACTION [OPTION]... [ARGUMENT]...",
-             "get, put, delete and watch keys; show their history; manage leases",
+             "get, put, delete and watch keys; show, undo and compact their history; manage leases",
              {"conclave kv put /config/color green",
               "conclave kv get --prefix /config/",
               "conclave kv history /config/color",
+              "conclave kv undo --prefix /config/ --to-revision 41",
               "conclave kv put --lease $(conclave kv lease grant 60) /alive/web-1 up"},
-             {{"--prefix", "get, del, watch: all keys that begin with KEY"},
+             {{"--prefix", "get, del, watch, undo: all keys that begin with KEY"},
               {"--keys-only", "get: show only the keys, without values"},
               {"--count-only", "get: only the number of keys"},
               {"--raw", "get: print the raw value, without a newline"},
-              {"--rev REVISION", "get: as of this revision; watch: from this revision on"},
+              {"--rev REVISION",
+               "get: as of this revision; watch: from this revision on; compact: keep the history "
+               "from this revision on"},
+              {"--to-revision REVISION", "undo: the revision whose state is wanted"},
+              {"--dry-run", "undo: only show the plan"},
+              {"--yes", "undo: do not ask for confirmation"},
               {"--limit COUNT", "get, watch, history: at most this many keys or changes"},
               {"--lease ID", "put: attach the key to this lease"},
               {"--file FILE", "put: read the value from this file; - means standard input"}},
@@ -282,6 +289,8 @@ manual_section key_commands() {
               {"del KEY", "delete a key"},
               {"watch KEY", "show changes until Ctrl-C"},
               {"history KEY", "show the last 20 changes, even if the key was deleted"},
+              {"undo KEY", "write the earlier values back, and delete newer keys"},
+              {"compact", "discard the history to free its space, and clear the alarm NOSPACE"},
               {"lease list", "list the ids of all leases"},
               {"lease grant SECONDS", "create a lease and show its id"},
               {"lease show ID", "show the remaining time and the keys of a lease"},
@@ -375,12 +384,13 @@ manual_section access_commands() {
               {"revoke NAME", "revoke all certificates of a name, and remove its rights"},
               {"revoke FILE", "revoke only this certificate"},
               {"list", "show all certificates with their expiry dates and rights"}}},
-            {using_session(own("tenant", 1, 2, 0, commands::tenant)),
-             "ACTION [NAME] [--LIMIT VALUE]... [--yes]",
-             "create, change, list and delete tenants",
+            {using_session(own("tenant", 1, any, 0, commands::tenant)),
+             "ACTION [NAME] [SOURCE]... [OPTION]...",
+             "create, change, list, load and delete tenants",
              {"conclave tenant create red --bytes 2G --write-rate 500",
               "conclave tenant set red --write-rate default",
               "conclave tenant list",
+              "conclave tenant load red /var/lib/zookeeper etcd-snapshot.db",
               "conclave tenant delete red"},
              {{"--bytes SIZE", "size of its znodes and keys, with the history. Default: 2G"},
               {"--write-rate COUNT", "writes per second, in the whole cluster"},
@@ -391,6 +401,11 @@ manual_section access_commands() {
               {"--min-session-timeout TIME", "in place of minSessionTimeout"},
               {"--max-session-timeout TIME", "in place of maxSessionTimeout"},
               {"--auto-compaction TIME", "how long the history of keys is kept; 0: forever"},
+              {"--replace", "load: replace the data that the tenant has"},
+              {"--dry-run", "load: read and verify the sources, and change nothing"},
+              {"--to-time TIME", "load: the state of the backup at this time, in UTC"},
+              {"--to-zxid ZXID", "load: the state of the backup at this zxid"},
+              {"--from TENANT", "load: this tenant of the backup"},
               {"--yes", "delete: do not ask for confirmation"}},
              "The command needs the operator token. The value default removes a limit that you "
              "have set. With the folder of conclaved init, delete also revokes the certificates of "
@@ -398,6 +413,8 @@ manual_section access_commands() {
              {{"create NAME", "create an empty tenant"},
               {"set NAME", "change some of its limits"},
               {"list", "show the usage and the limits of all tenants"},
+              {"load NAME SOURCE...",
+               "fill a tenant from a stopped ZooKeeper or etcd, or a backup"},
               {"delete NAME", "delete a tenant with all its data"}}},
             {known("getAcl", "[-s] path", 1, 1, 1, commands::get_acl),
              "[-s] PATH",
@@ -478,8 +495,8 @@ manual_section ensemble_commands() {
              "if no server has answered."},
             {local(own("why", 1, 2, 0, commands::why)),
              "[-a HOST:PORT] [-k FILE] no-leader|sessions|session ID|leases|lock [-kv] "
-             "PATH|slow|disk",
-             "explain a missing leader, lost sessions, a lock, or slowness",
+             "PATH|slow|disk|full",
+             "explain a missing leader, lost sessions, a lock, slowness, or a full store",
              {"conclave why no-leader", "conclave why lock /locks/backup"},
              {{"-a HOST:PORT", "the admin endpoint, if the servers do not report it"},
               {"-k FILE", "a file whose first line is the operator token"},
@@ -488,7 +505,17 @@ manual_section ensemble_commands() {
              "and session ID shows what happened to one session. lock PATH shows who holds a lock "
              "and who is waiting for it. slow shows the latest slow requests and the clients that "
              "use the most server time. disk shows how long the servers wait for their disks. "
-             "leases shows which etcd leases expired, and their keys."},
+             "leases shows which etcd leases expired, and their keys. full shows what fills the "
+             "quotas, and how to free space."},
+            {local(own("du", 0, 1, 0, commands::disk_usage)),
+             "[-d DEPTH] [-n COUNT] [PATH | -kv [PREFIX]]",
+             "show the largest subtrees and prefixes of keys",
+             {"conclave du", "conclave du -kv /registry/"},
+             {{"-d DEPTH", "how many levels to look at. Default: 3"},
+              {"-n COUNT", "how many to show of each kind. Default: 10"},
+              {"-kv", "show keys only"}},
+             "The server reads all of them for this. The history of keys is shown apart from their "
+             "live bytes, because only kv compact frees it."},
             {local(own("scrub", 0, 0, 0, commands::scrub)),
              "[-a HOST:PORT] [-k FILE]",
              "check the disk of a running server for corruption",

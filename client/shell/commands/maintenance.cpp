@@ -1,5 +1,7 @@
 /// Work on data directories and backups, which `conclaved` does: `conclave doctor DIR` runs
 /// `conclaved doctor DIR`.
+#include "client/shell/commands/maintenance.hpp"
+
 #include "client/shell/admin_endpoint.hpp"
 #include "client/shell/arguments.hpp"
 #include "client/shell/shell.hpp"
@@ -17,19 +19,6 @@ std::string server_program() {
     const std::filesystem::path here = std::filesystem::read_symlink("/proc/self/exe", failed);
     const std::filesystem::path beside = here.parent_path() / "conclaved";
     return std::filesystem::exists(beside, failed) ? beside.string() : "conclaved";
-}
-
-/// Runs `conclaved NAME WORD...` and ends as it does.
-outcome<> run_server_program(shell& in, std::string name, const std::vector<std::string>& words) {
-    std::vector<std::string> whole{server_program(), std::move(name)};
-    whole.insert(whole.end(), words.begin(), words.end());
-    const auto ended = in.run_other(whole);
-    if (!ended) {
-        return failed_because(
-            ended.error().text + "; install the server's package, or add its folder to PATH"
-        );
-    }
-    return *ended == 0 ? outcome<>{} : failed_as(static_cast<exit_code>(*ended), {});
 }
 
 bool has_option(
@@ -59,26 +48,46 @@ void add_tenant(std::vector<std::string>& words, const std::string& tenant) {
 
 } // namespace
 
-/// Tells it where the admin endpoint is, unless the user does.
-outcome<> backup(shell& in, const arguments& given) {
-    std::vector<std::string> words = given.words();
-    const bool needs_none = words.empty() || has_option(words, {"--help", "-h", "--verify"});
-    if (!needs_none && !has_option(words, {"--admin", "-a"})) {
-        const auto endpoint = find_admin_endpoint(in);
-        if (!endpoint) {
-            return unexpected{endpoint.error()};
+outcome<> run_server_program(shell& in, std::string name, const std::vector<std::string>& words) {
+    std::vector<std::string> whole{server_program(), std::move(name)};
+    whole.insert(whole.end(), words.begin(), words.end());
+    const auto ended = in.run_other(whole);
+    if (!ended) {
+        return failed_because(
+            ended.error().text + "; install the server's package, or add its folder to PATH"
+        );
+    }
+    return *ended == 0 ? outcome<>{} : failed_as(static_cast<exit_code>(*ended), {});
+}
+
+outcome<> add_admin_options(shell& in, std::vector<std::string>& words, bool names_all) {
+    if (!has_option(words, {"--admin", "-a"})) {
+        const auto first = find_admin_endpoint(in);
+        if (!first) {
+            return unexpected{first.error()};
         }
-        words.push_back("--admin");
-        words.push_back(to_string(*endpoint));
+        std::string list = to_string(*first);
+        for (const http_address& each :
+             names_all ? find_admin_endpoints(in) : std::vector<http_address>{}) {
+            list += to_string(each) == to_string(*first) ? "" : "," + to_string(each);
+        }
+        words.insert(words.end(), {"--admin", list});
     }
     const std::string& token_file = in.chosen().token_file;
-    if (!needs_none && !token_file.empty() &&
-        !has_option(words, {"--token-file", "--credentials-file"})) {
-        words.push_back("--token-file");
-        words.push_back(token_file);
+    if (!token_file.empty() && !has_option(words, {"--token-file", "--credentials-file"})) {
+        words.insert(words.end(), {"--token-file", token_file});
     }
-    if (!needs_none) {
-        add_tls_files(words, in.chosen().tls);
+    add_tls_files(words, in.chosen().tls);
+    return {};
+}
+
+outcome<> backup(shell& in, const arguments& given) {
+    std::vector<std::string> words = given.words();
+    if (!words.empty() && !has_option(words, {"--help", "-h", "--verify"})) {
+        if (auto added = add_admin_options(in, words); !added) {
+            return added;
+        }
+        add_tenant(words, in.tenant());
     }
     return run_server_program(in, "backup", words);
 }

@@ -2,6 +2,9 @@
 
 #include "client/shell/admin_endpoint.hpp"
 #include "client/shell/cert/command.hpp"
+#include "client/shell/commands/maintenance.hpp"
+#include "client/shell/commands/sizes.hpp"
+#include "client/shell/confirmation.hpp"
 #include "client/shell/keys/records.hpp"
 #include "client/shell/shell.hpp"
 
@@ -11,8 +14,7 @@
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
-#include <iostream>
-#include <unistd.h>
+#include <ranges>
 
 namespace conclave::shell::commands {
 
@@ -36,19 +38,6 @@ outcome<json> ask_about_tenants(
 }
 
 // ---- the list ----
-
-/// As the options take it: "1.5M".
-std::string binary_size_text(std::int64_t size) {
-    constexpr std::string_view units = "KMGT";
-    constexpr double step = 1024;
-    auto amount = static_cast<double>(size);
-    std::size_t count = 0;
-    for (; amount >= step && count < units.size(); ++count) {
-        amount /= step;
-    }
-    return count == 0 ? std::to_string(size)
-                      : fmt::format("{:.4g}{}", std::round(amount * 10) / 10, units[count - 1]);
-}
 
 std::string limit_text(const tenant_limit_facts& of, std::int64_t value) {
     constexpr std::int64_t second = 1000;
@@ -133,28 +122,12 @@ outcome<> change_limits(shell& in, const arguments& given, bool is_new) {
     return {};
 }
 
-outcome<> confirm_deletion(shell& in, const std::string& name) {
-    if (::isatty(STDIN_FILENO) == 0) {
-        return misused(fmt::format(
-            "deleting the tenant {} removes all its znodes and keys: add --yes to confirm that",
-            name
-        ));
-    }
-    in.output().remark(fmt::format(
-        "this removes all znodes and keys of the tenant {}, and closes its connections. Type its "
-        "name to confirm:",
-        name
-    ));
-    std::string typed;
-    std::getline(std::cin, typed);
-    return text::trim(typed) == name
-               ? outcome<>{}
-               : outcome<>{failed_because("that is not its name, so nothing was deleted")};
-}
-
 outcome<> delete_tenant(shell& in, const arguments& given) {
     const std::string& name = given.word(1);
-    if (auto confirmed = given.has("-yes") ? outcome<>{} : confirm_deletion(in, name); !confirmed) {
+    const std::string consequence =
+        fmt::format("this removes all znodes and keys of the tenant {}", name);
+    if (auto confirmed = given.has("-yes") ? outcome<>{} : confirm(in, consequence, name);
+        !confirmed) {
         return confirmed;
     }
     // First, or a later tenant of that name would admit the holders after an interruption.
@@ -171,30 +144,58 @@ outcome<> delete_tenant(shell& in, const arguments& given) {
     return {};
 }
 
+constexpr std::array<std::string_view, 5> load_options{
+    "-replace", "-dry-run", "-to-time", "-to-zxid", "-from"};
+
+outcome<> load_tenant(shell& in, const arguments& given) {
+    std::vector<std::string> words;
+    for (const std::string_view each : load_options) {
+        if (given.has(each)) {
+            words.push_back(fmt::format("-{}", each));
+            each.starts_with("-to-") || each == "-from" ? words.push_back(given.value(each).value())
+                                                        : void();
+        }
+    }
+    if (auto added = add_admin_options(in, words, true); !added) {
+        return added;
+    }
+    words.append_range(given.words() | std::views::drop(1));
+    return run_server_program(in, "load", words);
+}
+
 outcome<> check_tenant_words(const arguments& given) {
-    constexpr std::array<std::string_view, 4> actions{"create", "set", "list", "delete"};
+    constexpr std::array<std::string_view, 5> actions{"create", "set", "list", "load", "delete"};
     const std::string& action = given.word(0);
     if (!std::ranges::contains(actions, action)) {
         const std::string hint = text::suggestion(action, actions);
         return misused(fmt::format(
             "there is no action {}{}",
             text::printable(action),
-            hint.empty() ? "; use create, set, list or delete" : hint
+            hint.empty() ? "; use create, set, list, load or delete" : hint
         ));
     }
-    if ((action == "list") != (given.count() == 1)) {
+    if (action == "load" && given.count() < 3) {
+        return misused("tenant load takes a name, and the files to load");
+    }
+    const auto is_for_load = [&](std::string_view option) {
+        return given.has(option);
+    };
+    if (action != "load" && std::ranges::any_of(load_options, is_for_load)) {
+        return misused(fmt::format("tenant {} takes no options of tenant load", action));
+    }
+    if (action != "load" && given.count() != (action == "list" ? 1U : 2U)) {
         return misused(fmt::format("tenant {} takes {} name", action, action == "list" ? "no" : "a")
         );
     }
     const auto is_given = [&](const tenant_limit_facts& each) {
         return given.has(option_of(each));
     };
-    if ((action == "list" || action == "delete") &&
-        std::ranges::any_of(tenant_limit_list, is_given)) {
+    if (action != "create" && action != "set" && std::ranges::any_of(tenant_limit_list, is_given)) {
         return misused(fmt::format("tenant {} takes no limits", action));
     }
-    const auto objection =
-        action == "list" ? std::nullopt : objection_to_tenant_name(given.word(1));
+    const auto objection = action == "list" || action == "load"
+                               ? std::nullopt
+                               : objection_to_tenant_name(given.word(1));
     return objection ? outcome<>{misused(*objection)} : outcome<>{};
 }
 
@@ -242,6 +243,9 @@ outcome<> tenant(shell& in, const arguments& given) {
     const std::string& action = given.word(0);
     if (action == "list") {
         return list_tenants(in);
+    }
+    if (action == "load") {
+        return load_tenant(in, given);
     }
     return action == "delete" ? delete_tenant(in, given)
                               : change_limits(in, given, action == "create");

@@ -1,6 +1,7 @@
 /// Asks the admin endpoint of a server what operators ask when something is wrong.
 #include "client/shell/admin_endpoint.hpp"
 #include "client/shell/arguments.hpp"
+#include "client/shell/commands/sizes.hpp"
 #include "client/shell/keys/records.hpp"
 #include "client/shell/shell.hpp"
 
@@ -16,7 +17,7 @@ namespace conclave::shell::commands {
 namespace {
 
 constexpr std::string_view why_usage =
-    "usage: why no-leader | sessions | session ID | leases | lock [-kv] PATH | slow | disk";
+    "usage: why no-leader | sessions | session ID | leases | lock [-kv] PATH | slow | disk | full";
 
 /// One kind of question.
 struct question {
@@ -56,6 +57,7 @@ const std::vector<question>& all_questions() {
          false,
          "requests",
          {"operation", "path", "total_ms", "slowest_stage", "session_id", "address"}},
+        {"full", "", false, "", {}},
         {"disk",
          "/v1/why/disk",
          false,
@@ -304,7 +306,11 @@ outcome<> why(shell& in, const arguments& given) {
     if (!at) {
         return unexpected{at.error()};
     }
-    auto told = ask_admin(in, *at, *target, given.value("k").value_or(in.chosen().token_file));
+    const std::string token_file = given.value("k").value_or(in.chosen().token_file);
+    if (asked->name == "full") {
+        return why_full(in, *at, token_file);
+    }
+    auto told = ask_admin(in, *at, *target, token_file);
     if (!told) {
         return unexpected{told.error()};
     }

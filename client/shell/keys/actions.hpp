@@ -3,6 +3,8 @@
 
 #include "client/shell/keys/gateway.hpp"
 
+#include <conclave/function_ref.hpp>
+
 namespace conclave::shell::keys {
 
 /// The checked arguments of an action. Numbers are 0 without their option.
@@ -13,6 +15,8 @@ struct action_request {
     bool omits_values = false;
     bool only_counts = false;
     bool is_raw = false;
+    bool is_dry_run = false;
+    bool is_confirmed = false;
     std::int64_t revision = 0;
     std::int64_t limit = 0;
     std::int64_t lease = 0;
@@ -20,6 +24,12 @@ struct action_request {
 };
 
 // values.cpp
+
+/// Visits the keys of a Range in pages, which are all read at the revision of the first, until the
+/// visitor returns false. `count_max`: 0 for all.
+[[nodiscard]] outcome<>
+read_range(gateway& server, json request, std::int64_t count_max, function_ref<bool(record)> visit);
+
 outcome<> get(shell& in, gateway& server, const action_request& asked);
 outcome<> put(shell& in, gateway& server, const action_request& asked);
 outcome<> remove(shell& in, gateway& server, const action_request& asked);
@@ -27,6 +37,10 @@ outcome<> remove(shell& in, gateway& server, const action_request& asked);
 // changes.cpp
 outcome<> watch(shell& in, gateway& server, const action_request& asked);
 outcome<> history(shell& in, gateway& server, const action_request& asked);
+
+// undo.cpp
+outcome<> undo(shell& in, gateway& server, const action_request& asked);
+outcome<> compact(shell& in, gateway& server, const action_request& asked);
 
 // leases.cpp
 outcome<> list_leases(shell& in, gateway& server, const action_request& asked);

@@ -41,6 +41,8 @@ constexpr action all_actions[] = {
     {"del", "KEY", " [--prefix]", remove},
     {"watch", "KEY", " [--prefix] [--rev REVISION] [--limit COUNT]", watch},
     {"history", "KEY", " [--limit COUNT]", history},
+    {"undo", "KEY", " [--prefix] --to-revision REVISION [--dry-run] [--yes]", undo},
+    {"compact", "", " [--rev REVISION]", compact},
     {"lease list", "", "", list_leases},
     {"lease grant", "SECONDS", "", grant_lease},
     {"lease show", "ID", "", show_lease},
@@ -106,7 +108,7 @@ outcome<>
 check_form(const action& chosen, const arguments& given, const std::vector<std::string>& operands) {
     for (const std::string_view rule : text::split(key_options(), ' ')) {
         const std::string_view name = rule.substr(0, rule.find(':'));
-        if (given.has(name) && chosen.allowed.find(name) == std::string_view::npos) {
+        if (given.has(name) && !chosen.allowed.contains(fmt::format("-{}", name))) {
             return misused(fmt::format("kv {} has no option -{}", chosen.name, name));
         }
     }
@@ -123,7 +125,7 @@ check_form(const action& chosen, const arguments& given, const std::vector<std::
         return misused(fmt::format("kv {}: an argument is missing", chosen.name));
     }
     // An unset variable in a script must not delete all keys.
-    const bool may_be_empty = given.has("-prefix") && chosen.name != "del";
+    const bool may_be_empty = given.has("-prefix") && chosen.name != "del" && chosen.name != "undo";
     if (wanted > 0 && operands.front().empty() && !may_be_empty) {
         return misused(fmt::format("kv {}: the argument must not be empty", chosen.name));
     }
@@ -133,10 +135,15 @@ check_form(const action& chosen, const arguments& given, const std::vector<std::
 outcome<action_request>
 request_of(const action& chosen, const arguments& given, const std::vector<std::string>& operands) {
     action_request made;
+    const bool is_undo = chosen.name == "undo";
     const std::string first = operands.empty() ? "" : operands.front();
     for (const outcome<>& each :
          {check_form(chosen, given, operands),
-          take_number(made.revision, "--rev", given.value("-rev")),
+          take_number(
+              made.revision,
+              is_undo ? "--to-revision" : "--rev",
+              given.value(is_undo ? "-to-revision" : "-rev")
+          ),
           take_number(made.limit, "--limit", given.value("-limit")),
           take_number(
               made.ttl_s,
@@ -171,6 +178,8 @@ request_of(const action& chosen, const arguments& given, const std::vector<std::
     made.omits_values = given.has("-keys-only");
     made.only_counts = given.has("-count-only");
     made.is_raw = given.has("-raw");
+    made.is_dry_run = given.has("-dry-run");
+    made.is_confirmed = given.has("-yes");
     return made;
 }
 

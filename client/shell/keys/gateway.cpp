@@ -29,7 +29,10 @@ constexpr known_refusal known_refusals[] = {
     {"lease not found", exit_code::no_node, "it may have expired"},
     {"has been compacted", exit_code::failed, "use a later revision"},
     {"future revision", exit_code::failed, "use an earlier revision"},
-    {"space exceeded", exit_code::failed, "delete keys, or raise etcd.quotaBackendBytes"},
+    {"space exceeded",
+     exit_code::failed,
+     "the history of keys counts too, and only conclave kv compact frees it; see conclave why "
+     "full"},
     {"no connection available",
      exit_code::not_connected,
      "this server lags, is cut off or has a full disk, so use another one"},

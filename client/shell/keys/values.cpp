@@ -50,11 +50,24 @@ std::int64_t next_page_length(std::int64_t length, std::size_t size) {
     return std::clamp<std::int64_t>(fitting, 1, length * growth_max);
 }
 
-/// All pages are read at the revision of the first.
 outcome<> print_pages(shell& in, gateway& server, const action_request& asked, json request) {
+    bool has_any = false;
+    const auto read = read_range(server, std::move(request), asked.limit, [&](const record& found) {
+        print_record(in, asked, found);
+        has_any = true;
+        return in.output().is_sound();
+    });
+    return read && !has_any && !asked.is_prefix ? outcome<>{no_such_key(asked.key)} : read;
+}
+
+} // namespace
+
+outcome<> read_range(
+    gateway& server, json request, std::int64_t count_max, function_ref<bool(record)> visit
+) {
     constexpr std::int64_t first_length = 64;
-    std::int64_t left = asked.limit != 0 ? asked.limit : std::numeric_limits<std::int64_t>::max();
-    for (std::int64_t length = first_length; left > 0 && in.output().is_sound();) {
+    std::int64_t left = count_max != 0 ? count_max : std::numeric_limits<std::int64_t>::max();
+    for (std::int64_t length = first_length; left > 0;) {
         request["limit"] = std::min(length, left);
         const auto page = server.call("kv/range", request);
         if (!page) {
@@ -62,14 +75,13 @@ outcome<> print_pages(shell& in, gateway& server, const action_request& asked, j
         }
         std::size_t size = 0;
         for (const json& each : member_of(*page, "kvs")) {
-            const record found = record_of(each);
-            print_record(in, asked, found);
+            record found = record_of(each);
             request["key"] = base64(found.key + '\0');
             size += found.key.size() + found.value.size();
             --left;
-        }
-        if (size == 0 && !asked.is_prefix) {
-            return no_such_key(asked.key);
+            if (!visit(std::move(found))) {
+                return {};
+            }
         }
         if (member_of(*page, "more") != true) {
             break;
@@ -81,8 +93,6 @@ outcome<> print_pages(shell& in, gateway& server, const action_request& asked, j
     }
     return {};
 }
-
-} // namespace
 
 outcome<> get(shell& in, gateway& server, const action_request& asked) {
     json request = range_of(asked.key, asked.is_prefix);
