@@ -357,3 +357,14 @@ groups:
           description: >-
             It has nine tenths of its connections or watches. conclave tenant list shows both, and conclave tenant set
             raises them.
+
+      - alert: ConclaveQuotaNearlyFull
+        expr: max by (job, tenant, path) (conclave_quota_znodes > 0.8 * conclave_quota_znodes_limit or conclave_quota_bytes > 0.8 * conclave_quota_bytes_limit)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The quota of {{ $labels.path }} in the Conclave tenant {{ $labels.tenant }} is nearly full"
+          description: >-
+            The subtree has four fifths of its znodes or bytes. conclave du shows what fills it, and conclave setquota
+            raises the limit.
