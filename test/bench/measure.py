@@ -20,7 +20,7 @@ from harness.etcd.etcd_programs import FOLDER as ETCD_FOLDER
 from sections import gray_failures, production
 
 SECTIONS = ("production", "requests", "profile", "interfaces", "sizes", "failures", "footprint", "moves", "clients", "shell",
-            "admin", "tenants")
+            "admin", "tenants", "tenant_loads")
 # These take hours together. They run only on request, and their tables are only printed.
 FURTHER_SECTIONS = ("gray_failures", "distance", "greedy", "beyond_memory", "parents", "lists", "logins", "login_storm")
 # The long sections can be measured in parts.

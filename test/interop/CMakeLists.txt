@@ -92,7 +92,7 @@ if(TARGET conclaved)
     endforeach()
 
     # Whole applications, and the test suites of other clients (applications/README.md). They have short timeouts of their own.
-    foreach(name IN ITEMS clickhouse client-suites etcd-node hbase jetcd kafka kafka-takeover kafka-tenants node patroni pulsar solr vault)
+    foreach(name IN ITEMS clickhouse client-suites etcd-node hbase jetcd kafka kafka-takeover kafka-tenants node patroni pulsar solr tenant-load vault)
         string(REPLACE "-" "_" script ${name})
         conclave_interop_test(application-${name} 1800
             applications/${script}_test.py $<TARGET_FILE:conclaved> ${scratch}/application-${name})
@@ -104,6 +104,7 @@ if(TARGET conclaved)
         conclave_interop_test(tenant-${name} 400 ${script} ${ARGN})
         set_tests_properties(tenant-${name} PROPERTIES ENVIRONMENT CONCLAVE_TEST_TENANT=1 SKIP_RETURN_CODE 77)
     endfunction()
+    conclave_interop_test(tenant-load 200 tenant_load_test.py $<TARGET_FILE:conclaved>)
     conclave_tenant_test(differential differential.py --conclaved $<TARGET_FILE:conclaved>)
     conclave_tenant_test(etcd-differential etcd/differential.py --conclaved $<TARGET_FILE:conclaved>)
     foreach(script IN ITEMS kazoo c_client curator zkcli etcd/etcdctl etcd/python)

@@ -44,7 +44,7 @@ class SharedEnsemble(ConclaveEnsemble):
         return [f"127.0.0.1:{self.ports[tenant, has_keys, each.number]}" for each in self.members]
 
     def create_tenants(self, count: int) -> None:
-        leader = self.leader()
+        leader = self.leader() if len(self.members) > 1 else self.members[0]
         token = (leader.directory / "data/admin-token").read_text(encoding="ascii").strip()
         for tenant in range(count):
             request = urllib.request.Request(f"http://127.0.0.1:{leader.admin_port}/v1/tenants/t{tenant}", b'{"bytes": 8589934592}',
@@ -53,30 +53,31 @@ class SharedEnsemble(ConclaveEnsemble):
 
 
 @contextlib.contextmanager
-def shared(lab: Lab, port_count: int) -> Iterator[SharedEnsemble]:
+def shared(lab: Lab, port_count: int, size: int = SIZE) -> Iterator[SharedEnsemble]:
     servers = SharedEnsemble(lab, port_count)
     try:
-        servers.start_fresh()
+        servers.start_fresh(size)
         yield servers
     finally:
         servers.stop()
 
 
-def cost(clusters: Sequence[Ensemble], seconds: float) -> tuple[float, float]:
-    """The percentage of a core during that time, and the resident MiB after it, of all their servers."""
+def cost(clusters: Sequence[Ensemble], seconds: float) -> tuple[float, float, float]:
+    """The percentage of a core during that time, and the MiB of all resident memory and of the heap after it, of all their servers."""
     pids = [each.process.pid for servers in clusters for each in servers.members]
     before = sum(map(processes.cpu_seconds, pids))
     time.sleep(seconds)
     cpu = 100 * (sum(map(processes.cpu_seconds, pids)) - before) / seconds
-    return cpu, sum(processes.resident_kb(each)["VmRSS"] for each in pids) / 1024
+    resident, heap = (sum(processes.resident_kb(each)[part] for each in pids) / 1024 for part in ("VmRSS", "RssAnon"))
+    return cpu, resident, heap
 
 
 def idle_tenants(lab: Lab) -> Iterator[Figure]:
     count, seconds = lab.scaled(IDLE_COUNT), lab.scaled(60)
     with shared(lab, 0) as servers:
-        cpu_before, memory_before = cost([servers], seconds)
+        cpu_before, memory_before, _ = cost([servers], seconds)
         servers.create_tenants(count)
-        cpu, memory = cost([servers], seconds)
+        cpu, memory, _ = cost([servers], seconds)
     yield Figure("no tenants", "CPU", KEYS, cpu_before, "%")
     yield Figure(f"{count:,} idle tenants", "CPU", KEYS, cpu, "%")
     yield Figure(f"{count:,} idle tenants", "memory per tenant and server", KEYS, (memory - memory_before) * 1049 / count / SIZE, "kB")
@@ -84,16 +85,15 @@ def idle_tenants(lab: Lab) -> Iterator[Figure]:
 
 def team_figures(lab: Lab, system: str, clusters: Sequence[Ensemble], teams: Sequence[Sequence[str]]) -> Iterator[Figure]:
     """Each team has the addresses of its servers. The cost is scaled to all teams."""
-    seconds, warm_up = lab.scaled(30), 10
     with contextlib.ExitStack() as stack:
-        loads = [stack.enter_context(subprocess.Popen(
-            [lab.programs / "bench-production", "key-writes", "--servers", ",".join(each), "--rate", "20", "--payload", "500",
-             "--warm-up", "0", "--seconds", str(seconds + warm_up + 2), "--runs", "1"], stdout=subprocess.DEVNULL)) for each in teams]
-        time.sleep(warm_up)
-        cpu, memory = cost(clusters, seconds)
-    if any(each.returncode for each in loads):
-        raise SystemExit(f"a load on {system} has failed")
-    for quantity, value, unit in ("CPU", cpu, "%"), ("memory", memory, "MiB"):
+        loads = [stack.enter_context(contextlib.closing(run_workload(
+            lab.programs, "key-writes", each, "--rate", 20, "--payload", 500, "--warm-up", 0, "--seconds", 3600, "--interval", 60)))
+            for each in teams]
+        for each in loads:
+            next(each)  # it has created its keys
+        time.sleep(lab.scaled(30))
+        cpu, resident, heap = cost(clusters, lab.scaled(30))
+    for quantity, value, unit in ("CPU", cpu, "%"), ("resident memory", resident, "MiB"), ("heap", heap, "MiB"):
         yield Figure(f"{TEAM_COUNT} teams with 20 puts/s each", quantity, system, value * TEAM_COUNT / len(teams), unit)
 
 
@@ -107,29 +107,32 @@ def light_teams(lab: Lab) -> Iterator[Figure]:
         yield from team_figures(lab, KEYS, [servers], [servers.addresses(each, True) for each in range(TEAM_COUNT)])
 
 
-def neighbor_p99(lab: Lab, servers: SharedEnsemble, has_keys: bool) -> float:
-    lines = run_workload(lab.programs, "key-writes" if has_keys else "znode-writes", servers.addresses(0, has_keys), "--rate", 200,
-                         "--payload", 500, "--warm-up", 2, "--seconds", 2 * lab.seconds, "--runs", lab.repeat)
+def neighbor_p99(lab: Lab, servers: SharedEnsemble, tenant: int, has_keys: bool) -> float:
+    """The tenant must be empty."""
+    lines = run_workload(lab.programs, "key-writes" if has_keys else "znode-writes", servers.addresses(tenant, has_keys),
+                         "--rate", 200, "--payload", 500, "--warm-up", 2, "--seconds", 2 * lab.seconds, "--runs", lab.repeat)
     return statistics.median(each["write_ms_p99"] for each in lines if each["line"] == "total")
 
 
-def floods(lab: Lab) -> Iterator[Figure]:
+def floods(lab: Lab, size: int = 1) -> Iterator[Figure]:
+    quantity = "write p99, " + ("one server" if size == 1 else "three servers")
     for system, has_keys, operations in (ZNODES, False, ("set", "get")), (KEYS, True, ("etcd-put", "etcd-range")):
-        with shared(lab, 1 + len(FLOODS)) as servers:
-            servers.create_tenants(1 + len(FLOODS))
-            yield Figure("a neighbor that is idle", "write p99", system, neighbor_p99(lab, servers, has_keys), "ms")
+        with shared(lab, 1 + 2 * len(FLOODS), size) as servers:
+            servers.create_tenants(1 + 2 * len(FLOODS))
+            yield Figure("a neighbor that is idle", quantity, system, neighbor_p99(lab, servers, 0, has_keys), "ms")
             for tenant, (label, (options, reads)) in enumerate(FLOODS.items(), 1):
                 with subprocess.Popen([lab.programs / "conclave-bench", "--servers", ",".join(servers.addresses(tenant, has_keys)),
                                        "--operation", operations[reads], *options, "--seconds", "3600"]) as flood:
-                    p99 = neighbor_p99(lab, servers, has_keys)
+                    p99 = neighbor_p99(lab, servers, len(FLOODS) + tenant, has_keys)
                     has_failed = flood.poll() is not None
                     flood.kill()
                 if has_failed:
                     raise SystemExit(f"the flood with {label} has ended early")
-                yield Figure(f"a neighbor that floods with {label}", "write p99", system, p99, "ms")
+                yield Figure(f"a neighbor that floods with {label}", quantity, system, p99, "ms")
 
 
 def measure(lab: Lab) -> Iterator[Figure]:
     yield from idle_tenants(lab)
     yield from light_teams(lab)
     yield from floods(lab)
+    yield from floods(lab, SIZE)

@@ -17,10 +17,9 @@ from kafka_artifacts import ARTIFACTS
 class Broker(Jvm):
     """Each has the id 1, so two of them could not share a ZooKeeper."""
 
-    def __init__(self, test, ensemble, tenant):
+    def __init__(self, test, servers):
         super().__init__(test)
         self.address = f"{LOOPBACK}:{self.port}"
-        servers = ",".join(tenants.Ports(node.settings, tenant).connect_string for node in ensemble.nodes)
         self.launch("kafka.Kafka", self.write_file("server.properties", (
             f"broker.id=1\nzookeeper.connect={servers}\nlisteners=PLAINTEXT://{self.address}\n"
             f"log.dirs={os.path.join(self.directory, 'data')}\noffsets.topic.replication.factor=1\n")))
@@ -34,7 +33,8 @@ class KafkaTenants(JavaTest):
         ensemble.start()
         for name in names:
             tenants.create(ensemble.nodes, name)
-        brokers = {name: Broker(self, ensemble, name) for name in names}
+        brokers = {name: Broker(self, ",".join(tenants.Ports(node.settings, name).connect_string for node in ensemble.nodes))
+                   for name in names}
         clients = {}
         for name, broker in brokers.items():
             broker.await_listening()
