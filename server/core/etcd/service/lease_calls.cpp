@@ -214,10 +214,13 @@ bytes lease_calls::with_lease_id(bytes_view request) {
     return kv::encode(asked);
 }
 
+/// Each tenant draws another sequence. A load gives a tenant a new id, so a holder of a lease that
+/// the load removed cannot renew a later lease of somebody else.
 std::int64_t lease_calls::draw_lease_id() {
+    const std::uint64_t of_boot = member_number(server_.boot, server_id{});
+    const std::uint64_t start = member_number(of_boot + host_.tenant().id.value, server_id{});
     std::int64_t id = 0;
     while (id == 0) {
-        const std::uint64_t start = member_number(server_.boot, server_id{});
         const std::uint64_t drawn = member_number(start + ++drawn_lease_count_, server_.self);
         id = static_cast<std::int64_t>(drawn & std::numeric_limits<std::int64_t>::max());
     }
