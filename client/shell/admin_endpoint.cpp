@@ -189,7 +189,11 @@ outcome<http_address> find_admin_endpoint(shell& in) {
         return failed_as(
             exit_code::not_connected,
             fmt::format(
-                "{}; --admin HOST:PORT names another endpoint", fmt::join(all.obstacles, "; ")
+                "{}; {}",
+                fmt::join(all.obstacles, "; "),
+                in.chosen().tenant.empty()
+                    ? "--admin HOST:PORT names another endpoint"
+                    : "check the tenant with conclave tenant list, or name an endpoint with --admin"
             )
         );
     }

@@ -24,7 +24,7 @@ class Sizes(WithTenants):
         self.assertGreater(sizes["/teams/red/status"]["history_bytes"], 1_600_000)
         self.assertEqual(told["total"]["live_bytes"] + told["total"]["history_bytes"], told["quota_used_bytes"])
         self.assertIn("kv compact", self.shell("kv", "put", "a", "b", expect=1))
-        self.assertRegex(self.shell("why", "full"), r"NOSPACE.*\n.* is history, most of it of /teams/red/status\. conclave kv compact")
+        self.assertRegex(self.shell("why", "full"), r"NOSPACE.*\n.* is history, mostly in /teams/red/status\. conclave kv compact")
         for _ in range(2):
             self.shell("kv", "compact")
         keys.put(b"/teams/red/status", b"x" * 1_000_000)
@@ -40,7 +40,7 @@ class Sizes(WithTenants):
         for number in range(3):
             session.must("create", path=f"/z/big/{number}", data=b"x" * 500_000)
         self.assertRegex(self.shell("du", "-d", "2", "-n", "3", at="red"), r"1\.4M .* /z\n.* 4 +/z/big\n.* 12001 +/many\n")
-        self.assertIn("is znodes, most of them in /z/big.", self.shell("why", "full", at="red"))
+        self.assertIn("is znodes, mostly in /z/big.", self.shell("why", "full", at="red"))
         self.assertNotIn("/z", self.shell("du").replace("/zookeeper", ""))
         self.shell("du", "/missing", expect=1)
         self.shell("du", "relative", expect=USAGE)
@@ -61,10 +61,11 @@ class Sizes(WithTenants):
             self.shell("create", "-p", path + "/child", at=name)
             self.shell("setquota", "-N", limit, path, at=name)
         page = self.ask("GET", "/metrics")[1]
-        for line in ('quota_count_limit_per_namespace{key="teams"} 502', 'conclave_quota_znodes{tenant="default",path="/teams/red"} 2',
-                     'conclave_quota_znodes_limit{tenant="red",path="/app"} 7'):
+        for line in ('quota_count_limit_per_namespace{key="teams"} 502', 'conclave_quota_znodes{path="/teams/red"} 2',
+                     'conclave_quota_fullest_ratio{tenant="default"} 1', 'conclave_quota_fullest_ratio{tenant="red"} 0.28'):
             self.assertIn(line, page)
-        self.assertNotIn('path="/app"', self.ask("GET", "/metrics", is_operator=False)[1])
+        self.assertNotIn('path="/app"', page)
+        self.assertIn('conclave_quota_znodes_limit{path="/app"} 7', self.ask("GET", "/metrics?tenant=red")[1])
         self.assertIn("/teams/red has 2 of the 2 znodes", self.shell("why", "full"))
 
 
@@ -79,16 +80,17 @@ class Undo(WithTenants):
         self.words = ["kv", "undo", "--prefix", "/p/", "--to-revision"]
 
     def test_earlier_values_return_as_new_revisions(self):
-        ended, alive = (self.keys.call("lease/grant", TTL=600)["ID"] for _ in range(2))
-        self.keys.put(b"/p/ended", b"1", lease=ended)
+        alive = self.keys.call("lease/grant", TTL=600)["ID"]
+        self.keys.put(b"/p/released", b"1", lease=alive)
         good = str(self.keys.put(b"/p/alive", b"1", lease=alive))
-        self.keys.call("lease/revoke", ID=ended)
-        self.keys.call("kv/deleterange", key=b"/p/001", range_end=b"/p0")
+        self.keys.call("kv/deleterange", key=b"/p/001", range_end=b"/p/a")
+        self.keys.call("kv/deleterange", key=b"/p/released")
+        self.keys.put(b"/p/alive", b"2", lease=alive)
         for key, options in ((b"/p/000", {}), (b"/p/new", {}), (b"/other", {}), (b"/p/lock", {"lease": alive})):
             ruined = self.keys.put(key, b"new", **options)
 
         plan = self.shell(*self.words, good, expect=USAGE)
-        for line in ("revert /p/000\n", "restore /p/249\n", "delete /p/new\n", "skip /p/ended: its lease has ended", "skip /p/lock", "--yes"):
+        for line in ("revert /p/000\n", "restore /p/249\n", "delete /p/new\n", "skip /p/released", "skip /p/lock", "--yes"):
             self.assertIn(line, plan)
         self.shell(*self.words, good, "--dry-run")
         self.assertEqual(self.keys.revision(), ruined)

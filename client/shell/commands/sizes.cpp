@@ -97,19 +97,14 @@ void print_sizes(shell& in, const sizes& told) {
     in.print(all);
 }
 
-/// The innermost group that has more than half of the largest one's bytes in that field.
+/// Names the innermost group that has more than half of those bytes.
 std::string culprit(const json& of, const char* field) {
-    const json& all = member_of(of, "largest");
-    const auto size_of = [field](const json& each) {
-        return number(each, field);
-    };
-    const auto largest = std::ranges::max_element(all, {}, size_of);
     bytes found;
-    for (const json& each : all) {
-        const bytes name = name_in(each);
-        found = 2 * size_of(each) > size_of(*largest) && name.size() > found.size() ? name : found;
+    for (const json& each : member_of(of, "largest")) {
+        const bool is_most = 2 * number(each, field) > number(member_of(of, "total"), field);
+        found = is_most && name_in(each).size() > found.size() ? name_in(each) : found;
     }
-    return keys::shown(found);
+    return found.empty() ? "" : ", mostly in " + keys::shown(found);
 }
 
 /// Only a compaction frees the space of keys: a deletion turns live bytes into history.
@@ -132,9 +127,16 @@ std::vector<std::string> advise_on_store(const sizes& told, const std::string& t
     if (!has_alarm && used < quota / 2) {
         return lines;
     }
+    if (has_alarm && used < quota / 5 * 4 && 10 * history < used) {
+        lines.push_back(fmt::format(
+            "there is room again: etcdctl alarm disarm or {} kv compact clears the alarm", program
+        ));
+        return lines;
+    }
     if (10 * history >= used) {
         lines.push_back(fmt::format(
-            "{} is history, most of it of {}. {} kv compact frees it; {} prevents that it returns",
+            "{} is history{}. {} kv compact frees it, but ends kv undo. {} keeps it from growing "
+            "back",
             binary_size_text(history),
             culprit(told.keys, "history_bytes"),
             program,
@@ -144,7 +146,7 @@ std::vector<std::string> advise_on_store(const sizes& told, const std::string& t
     }
     if (4 * live >= used) {
         lines.push_back(fmt::format(
-            "{} is live keys, most of them in {}. A deletion frees their space only after {} kv "
+            "{} is live keys{}. A deletion frees their space only after {} kv "
             "compact",
             binary_size_text(live),
             culprit(told.keys, "live_bytes"),
@@ -153,7 +155,7 @@ std::vector<std::string> advise_on_store(const sizes& told, const std::string& t
     }
     if (4 * nodes >= used) {
         lines.push_back(fmt::format(
-            "{} is znodes, most of them in {}. A deletion frees their space at once",
+            "{} is znodes{}. A deletion frees their space at once",
             binary_size_text(nodes),
             culprit(told.znodes, "live_bytes")
         ));
@@ -167,7 +169,7 @@ std::vector<std::string> advise_on_store(const sizes& told, const std::string& t
     }
     lines.push_back(
         tenant.empty() ? "etcd.quotaBackendBytes raises the limit"
-                       : fmt::format("conclave tenant set {} --bytes raises the limit", tenant)
+                       : fmt::format("conclave tenant set {} --bytes SIZE raises the limit", tenant)
     );
     return lines;
 }

@@ -144,8 +144,8 @@ outcome<> delete_tenant(shell& in, const arguments& given) {
     return {};
 }
 
-constexpr std::array<std::string_view, 5> load_options{
-    "-replace", "-dry-run", "-to-time", "-to-zxid", "-from"};
+constexpr std::array<std::string_view, 6> load_options{
+    "-snapshot-only", "-replace", "-dry-run", "-to-time", "-to-zxid", "-from"};
 
 outcome<> load_tenant(shell& in, const arguments& given) {
     std::vector<std::string> words;

@@ -17,44 +17,24 @@ namespace {
 struct reversal {
     record wanted;
     std::int64_t seen_revision = 0; ///< the key's `mod_revision` in the plan; 0: it did not exist
-    std::string_view obstacle{};    ///< why it is left alone
+    /// A key with a lease may be a lock. Its owner would not learn that it is back, or gone.
+    bool keeps_lease = true;
 
     [[nodiscard]] std::string_view verb() const {
         return wanted.version == 0 ? "delete" : seen_revision == 0 ? "restore" : "revert";
     }
 };
 
-/// A key with a lease belongs to a live client. Without that client, it would hold a lock forever.
-outcome<> mark_leased(gateway& server, std::vector<reversal>& plan) {
-    std::map<std::int64_t, bool> is_alive;
-    for (reversal& each : plan) {
-        const std::int64_t lease = each.wanted.lease;
-        if (lease != 0 && !is_alive.contains(lease)) {
-            const auto told = server.call("lease/timetolive", {{"ID", std::to_string(lease)}});
-            if (!told) {
-                return unexpected{told.error()};
-            }
-            is_alive[lease] = number_of(*told, "TTL") >= 0;
-        }
-        each.obstacle = lease != 0 && !is_alive[lease] ? "its lease has ended" : each.obstacle;
-    }
-    return {};
-}
-
 outcome<std::vector<reversal>> make_plan(gateway& server, const action_request& asked) {
     std::map<bytes, record> earlier;
     std::vector<reversal> plan;
     json request = range_of(asked.key, asked.is_prefix);
-    const auto compare = [&](record now) {
-        auto then = earlier.extract(now.key);
-        const std::string_view obstacle = !then && now.lease != 0 ? "it belongs to a lease" : "";
-        if (!then || then.mapped().value != now.value || then.mapped().lease != now.lease) {
-            const bool has_new_owner = then && now.lease != 0 && now.lease != then.mapped().lease;
-            plan.push_back(
-                {then ? std::move(then.mapped()) : record{now.key, {}},
-                 now.mod_revision,
-                 has_new_owner ? "it belongs to another lease" : obstacle}
-            );
+    const auto compare = [&](const record& now) {
+        auto found = earlier.extract(now.key);
+        record then = found ? std::move(found.mapped()) : record{now.key, {}};
+        if (!found || then.value != now.value || then.lease != now.lease) {
+            const bool keeps_lease = then.lease == now.lease;
+            plan.push_back({std::move(then), now.mod_revision, keeps_lease});
         }
         return true;
     };
@@ -67,12 +47,12 @@ outcome<std::vector<reversal>> make_plan(gateway& server, const action_request& 
     auto read = read_range(server, past, 0, keep);
     read = read ? read_range(server, request, 0, compare) : read;
     for (auto& [key, then] : earlier) {
-        plan.push_back({std::move(then)});
+        const bool keeps_lease = then.lease == 0;
+        plan.push_back({std::move(then), 0, keeps_lease});
     }
     std::ranges::sort(plan, {}, [](const reversal& each) -> const bytes& {
         return each.wanted.key;
     });
-    read = read ? mark_leased(server, plan) : read;
     if (!read) {
         return unexpected{read.error()};
     }
@@ -149,6 +129,10 @@ outcome<> carry_out(shell& in, gateway& server, std::span<const reversal> plan) 
                 plan.size() - left.size() - changed_count,
                 plan.size()
             ));
+            if (conflicts.error().text.contains("space exceeded")) {
+                return failed_because("the quota is full, so raise it first. Do not compact, "
+                                      "because that discards the earlier values");
+            }
             return unexpected{conflicts.error()};
         }
         changed_count += *conflicts;
@@ -175,11 +159,21 @@ outcome<> undo(shell& in, gateway& server, const action_request& asked) {
         return unexpected{plan.error()};
     }
     for (const reversal& each : *plan) {
-        print_step(in, each.obstacle.empty() ? each.verb() : "skip", each, each.obstacle);
+        print_step(
+            in,
+            each.keeps_lease ? each.verb() : "skip",
+            each,
+            each.keeps_lease ? "" : "it has or had a lease, and may be a lock"
+        );
     }
-    std::erase_if(*plan, [](const reversal& each) { return !each.obstacle.empty(); });
+    std::erase_if(*plan, [](const reversal& each) { return !each.keeps_lease; });
     if (plan->empty() || asked.is_dry_run) {
-        in.output().remark(plan->empty() ? "there is nothing to undo" : "nothing was changed");
+        in.output().remark(
+            !plan->empty() ? "nothing was changed"
+            : asked.is_prefix
+                ? "there is nothing to undo"
+                : "there is nothing to undo for this one key; --prefix selects all that begin so"
+        );
         return {};
     }
     const std::string question =
