@@ -68,7 +68,6 @@ applied_state::apply(const zab::entry& next, tree::change_listener& listener) {
         return unexpected{misfit{"its EpochStart cannot be decoded"}};
     }
     if (history_.has_just_jumped()) {
-        directory_.jump_after_restore(history_.restore_epoch());
         change_each_tenant([this](tenant_state& each) {
             each.znodes.jump_after_restore(history_.restore_epoch());
             each.keys.jump_after_restore(history_.restore_epoch());

@@ -213,7 +213,7 @@ std::shared_ptr<const bytes> etcd_port::metrics(std::uint32_t connection) {
         const tenants::tenant* const own = listed.find(connection);
         auto view = own != nullptr ? view_.of_tenant(own->name()) : std::nullopt;
         return std::make_shared<const bytes>(
-            view ? admin::metrics_for_tenant(*view, now) : bytes{}
+            view ? admin::metrics_for_tenant(*view, {}, now) : bytes{}
         );
     }
     prometheus::exposition out;

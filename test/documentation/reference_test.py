@@ -26,8 +26,8 @@ SETTINGS_INTRODUCTION = (
     "`zoo.cfg`, and the [sample configuration file](../../conf/conclave.cfg) explains that syntax."
 )
 FLAGS_INTRODUCTION = (
-    "This page shows the `--help` output of each program. The section `etcd` covers `conclave-etcd`, Conclave's drop-in "
-    "replacement for etcd, whose executable is named `etcd`. For the commands of `conclave`, see [the shell](../shell.md)."
+    "This page shows the `--help` output of each program. The section `etcd` covers `conclave-etcd`. "
+    "The commands of `conclave` have [their own page](commands.md)."
 )
 METRICS_INTRODUCTION = (
     "This page lists the Prometheus metrics that a leader exports. [Monitor](../monitor.md) explains how to scrape the "
@@ -35,8 +35,8 @@ METRICS_INTRODUCTION = (
 )
 ZOOKEEPER_METRICS_INTRODUCTION = (
     "The admin endpoint also exports the following metrics, which have the same names and meanings as in ZooKeeper. Times "
-    "are in milliseconds. The `key` label of a quota metric is the name of the top-level znode under which the quota is "
-    "set."
+    "are in milliseconds. The `key` label of a quota metric is the name of the top-level znode under which the quotas "
+    "are added up."
 )
 COMMANDS_INTRODUCTION = (
     "This page lists the commands of `conclave`, and `conclave help COMMAND` shows an example of each. "
@@ -252,7 +252,8 @@ class ReferenceTest(testbed.TestCase):
         ensemble.start()
         leader = ensemble.leader()
         # Some metrics exist only once there is something to count.
-        for command in ("create /app", "setquota -n 5 /app", "setquota -readRate 1000 /app", "kv put key value"):
+        for command in ("create /app", "setquota -n 5 -b 500 /app", "tenant create red", "setquota -readRate 1000 /app",
+                        "kv put key value"):
             output_of("conclave", "-s", leader.connect_string, *command.split())
         output_of("conclaved", "backup", "-a", f"127.0.0.1:{leader.settings['admin.serverPort']}", f"{self.scratch}/backup")
         sources = ("server/ports/admin/metrics/*.cpp", "server/core/**/status.hpp", "server/core/**/metrics.hpp")

@@ -702,7 +702,7 @@ class Metrics(WithEndpoint):
 
     def test_rules_and_dashboard_ask_for_metrics_that_exist(self):
         tenants.create([self.server], "red")
-        for words in (["create", "/limited"], ["setquota", "-N", "5", "/limited"], ["setquota", "-B", "500", "/limited"]):
+        for words in (["create", "/limited"], ["setquota", "-N", "5", "/limited"]):
             shells.run(self.server, *words)
         known = self.names() | {"up", "job", "synced_followers", "quorum_size", "conclave_follower_lag_transactions",
                                 "conclave_peer_up", "conclave_member_log_sync_seconds", "conclave_operations_total",
@@ -717,7 +717,7 @@ class Metrics(WithEndpoint):
         self.assertGreater(len(expressions), 30)
         functions = {"rate", "increase", "sum", "by", "histogram_quantile", "instance", "le", "max", "topk", "server",
                      "operation", "prefix", "stage", "on", "method", "kind", "group_left", "ignoring", "without", "or",
-                     "time", "max_over_time", "tenant", "path"}
+                     "time", "max_over_time", "tenant"}
         for expression in expressions:
             bare = re.sub(r"\{[^}]*\}|\[[^\]]*\]|\"[^\"]*\"", "", expression)
             for name in set(re.findall(r"[a-zA-Z_]\w*", bare)) - functions:

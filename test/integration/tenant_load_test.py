@@ -59,6 +59,7 @@ class Rewinding(WithBackups):
         self.assertRaises(NoSession, Session, self.ports("red"), resume=session)
         self.assertRaisesRegex(Refused, "compacted", keys.read, revision=seen_revision)
         self.assertGreater(keys.put(b"next", b""), seen_revision)
+        keys.call("lease/grant", TTL=600)
         self.assertGreater(self.session(self.ports("red")).must("setData", path="/lock")["stat"]["mzxid"], seen_zxid)
 
         # A restart, and a restore of the log that has the load, arrive at the same tenant.
@@ -68,6 +69,24 @@ class Rewinding(WithBackups):
         self.assertEqual(keys_of(self, self.ports("red")).values()[b"same"], b"mark-of-red")
         self.load("blue", good, "--from", "red", "--replace")
         self.assertEqual(set(keys_of(self, self.ports("blue")).values()), {b"same", b"next", b"/mark-of-red/key"})
+
+    def test_revisions_rise_through_rewinds_a_deletion_and_a_restore(self):
+        self.serve()
+        tenants.create(self.nodes, "red")
+        self.fill("red")
+        backup, seen = self.back_up("backup"), []
+        for is_deleted in (False, False, True):
+            if is_deleted:
+                self.shell("tenant", "delete", "red", "--yes")
+                tenants.create(self.nodes, "red")
+            self.load("red", backup, "--replace")
+            seen.append(keys_of(self, self.ports("red")).put(b"key", b""))
+        await_that(lambda: (time.time() - 1_704_067_200 - 1) * 1e6 > seen[-1], "the second is over", timeout_s=5)
+        restored = self.node()
+        tenants.open_ports([restored], "red")
+        self.assertEqual(conclaved("restore", backup, restored.settings["dataDir"])[0], 0)
+        seen.append(keys_of(self, self.ports("red", restored.start())).put(b"key", b""))
+        self.assertEqual(seen, sorted(set(seen)))
 
     def test_mistakes_change_nothing(self):
         self.serve()

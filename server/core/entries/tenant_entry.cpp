@@ -22,15 +22,13 @@ void load_fields(auto& archive, auto& step) {
 }
 
 std::optional<tenant_action> read_load(jute::reader& in) {
-    // The epochs above it remain for elections.
-    constexpr std::uint32_t epoch_max = 7U << 28U;
     std::uint8_t verb = 0;
     tenant_load read;
     in(verb);
     load_fields(in, read);
     read.what = static_cast<tenant_load::verb>(verb);
     const bool is_valid = in.ok() && in.rest().empty() && read.what <= tenant_load::verb::abort &&
-                          read.token != 0 && read.seen.in_epoch().value <= epoch_max &&
+                          read.token != 0 && read.seen.in_epoch() <= tenant_load::epoch_max &&
                           read.for_each_row([](rows::table, bytes_view, bytes_view) {});
     return is_valid ? std::optional<tenant_action>{read} : std::nullopt;
 }

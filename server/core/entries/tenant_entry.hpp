@@ -45,6 +45,12 @@ struct tenant_load {
     /// Of an encoded step. It fits into a record of the log with any `jute.maxbuffer`.
     static constexpr std::size_t size_max = std::size_t{32} << 20U;
 
+    /// Of a source. The epochs above it remain for elections, and for the jump after a restore.
+    static constexpr epoch epoch_max{1U << 30U};
+
+    /// More than the writes of the old tenant that can be in flight at the publication.
+    static constexpr std::int64_t revision_margin = 500'000;
+
     verb what{};
     bytes name;
     std::uint64_t token = 0;    ///< the same in all steps of a load; not 0

@@ -259,13 +259,15 @@ struct condition_message {
 
 /// Of the protocol between servers, which a handshake agrees on for each link. Release 0.5.0 speaks
 /// version 9. Version 10 has added the jump after a restore, the extensions of a multi, the
-/// `logged_members_message` and the `condition_message`. Version 11 has added tenants.
+/// `logged_members_message` and the `condition_message`. Version 11 has added tenants, and the end
+/// of a session at a follower.
 inline constexpr std::uint16_t peer_version_min = 9;
 inline constexpr std::uint16_t peer_version_max = 11;
 inline constexpr std::uint16_t peer_version_of_restores = 10;
 inline constexpr std::uint16_t peer_version_of_logged_members = 10;
 inline constexpr std::uint16_t peer_version_of_conditions = 10;
 inline constexpr std::uint16_t peer_version_of_tenants = 11;
+inline constexpr std::uint16_t peer_version_of_ending_sessions = 11;
 
 using peer_message = std::variant<
     zab::message,

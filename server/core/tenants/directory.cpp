@@ -126,13 +126,6 @@ void directory::begin_zxids(tenant_id of, zxid at, zxid seen, bool ends_sessions
     first.write(own);
 }
 
-void directory::jump_after_restore(epoch first) {
-    if (newest() != tenant_id{}) {
-        head_.zxids.jump_after_restore(first);
-        write_head();
-    }
-}
-
 void directory::mark_deleted(tenant_id which) {
     deleted_.insert(which);
     write(record{which, {}, {}});

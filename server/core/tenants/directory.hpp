@@ -46,8 +46,9 @@ enum class outcome : std::uint8_t {
     done,
     not_found,
     has_data,
-    load_ended,
+    changed,
     busy,
+    load_ended,
     exists,
     over_quota,
     too_many,
@@ -73,9 +74,6 @@ public:
 
     [[nodiscard]] effect apply(zxid at, const entries::tenant_change& what);
     [[nodiscard]] effect apply(zxid at, const entries::tenant_load& step);
-
-    /// The whole cluster was restored, and continues in that epoch.
-    void jump_after_restore(epoch first);
 
     /// Precondition: it is among `deleted`, and has no rows left.
     void forget(tenant_id which);

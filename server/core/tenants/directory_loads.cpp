@@ -34,7 +34,7 @@ directory::effect directory::apply(zxid at, const tenant_load& step) {
 /// It ends an earlier load, whose command may have been killed.
 outcome directory::begin_load(const record& into, const tenant_load& step) {
     if (into.id != step.replaced) {
-        return outcome::load_ended;
+        return outcome::changed;
     }
     const std::optional<tenant_id> id = draw_id();
     if (!id) {

@@ -29,8 +29,9 @@ outcome load_supervisor::judge_publication(const tenant_load& step) const {
     }
     const kv::state& keys = old->etcd().keys();
     if (step.replaces_data) {
-        const bool goes_back = keys.revision() > 1 && step.revision <= keys.revision();
-        return goes_back ? outcome::load_ended : outcome::done;
+        const bool goes_back =
+            keys.revision() > 1 && step.revision <= keys.revision() + tenant_load::revision_margin;
+        return goes_back ? outcome::changed : outcome::done;
     }
     if (old->has_client_data()) {
         return outcome::has_data;

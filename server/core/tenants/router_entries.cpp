@@ -128,7 +128,6 @@ outcome router::apply_load(zxid at, const entries::tenant_load& step) {
 }
 
 void router::on_restored(epoch first) {
-    directory_.jump_after_restore(first);
     roster_.wake_all();
     for (tenant* each : roster_.awake()) {
         note_change(*each);

@@ -21,7 +21,7 @@ endif()
 conclave_optimize_for_size(conclave-admin EXCEPT facts/call_observer.cpp) # which sees every call of etcd clients
 
 # The console and the description of the API are compiled in.
-set(assets console.html console.css console.js console_members.js console_charts.js console_overview.js console_ensemble.js console_tree.js console_live.js console_sessions.js console_subtree.js console_keys.js console_key_actions.js console_key_totals.js console_kubernetes.js console_differences.js console_leases.js console_why.js console_tenants.js openapi.json)
+set(assets console.html console.css console.js console_members.js console_charts.js console_overview.js console_ensemble.js console_tree.js console_live.js console_sessions.js console_subtree.js console_keys.js console_key_actions.js console_key_totals.js console_kubernetes.js console_differences.js console_leases.js console_why.js console_sizes.js console_tenants.js openapi.json)
 list(APPEND assets takeover.html takeover.js)
 list(TRANSFORM assets PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/assets/)
 set(embedded ${CMAKE_CURRENT_BINARY_DIR}/assets.cpp)

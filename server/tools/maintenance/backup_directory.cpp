@@ -379,7 +379,7 @@ backup_directory::add_snapshot(const std::string& file, std::int64_t size) {
     const std::string cluster = cluster_text(proved->history.password_key);
     if (!manifest_.series.empty() && manifest_.cluster != cluster) {
         return unexpected{fmt::format(
-            "{} holds backups of another ensemble: use another directory", path_.string()
+            "{} holds backups of another ensemble or tenant: use another directory", path_.string()
         )};
     }
     manifest_.cluster = cluster;

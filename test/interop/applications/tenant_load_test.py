@@ -40,8 +40,6 @@ class TenantLoad(JavaTest):
         self.ensemble.await_all_serve()
 
     def test_each_continues_with_its_data(self):
-        if not (os.path.exists(clickhouse_test.CLICKHOUSE) and shutil.which("patroni") and patroni_test.POSTGRES_PROGRAMS):
-            raise SystemExit(clickhouse_test.SKIPPED)
         patroni_test.SCRATCH = self.scratch
         self.ensemble = Ensemble.of_program(self, self.program, self.scratch)
         tenants.open_ports(self.ensemble.nodes)
@@ -101,4 +99,7 @@ class TenantLoad(JavaTest):
 
 
 if __name__ == "__main__":
+    if not (os.path.exists(clickhouse_test.CLICKHOUSE) and shutil.which("patroni") and patroni_test.POSTGRES_PROGRAMS):
+        print("skipped: clickhouse-server, patroni or postgresql is not installed")
+        raise SystemExit(clickhouse_test.SKIPPED)
     main(__doc__, "kafka", ARTIFACTS)

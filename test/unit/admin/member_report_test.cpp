@@ -44,6 +44,7 @@ TEST_CASE("member report: it is read as it was written", "[admin][members]") {
     report.fitness = {replica::availability::disk_stalled, zab::pace::stalled, true};
     report.followers.back().acknowledge_ms = 700;
     report.followers.back().round_trip_ms = 3;
+    report.busiest.push_back({"10.0.0.7:4711", {}, 12, 600});
     CHECK(decode_member_report(encode(report)) == report);
 }
 
@@ -52,10 +53,12 @@ TEST_CASE("member report: fields of later versions are ignored", "[admin][member
     CHECK(decode_member_report(encode(report) + "more") == report);
 }
 
-TEST_CASE("member report: each shorter content is rejected", "[admin][members]") {
+TEST_CASE("member report: only the content of 0.5.0 may be shorter", "[admin][members]") {
     const bytes content = encode(leader_report());
+    const std::size_t without_clients = content.size() - sizeof(std::int32_t);
     for (std::size_t size = 0; size < content.size(); ++size) {
-        CHECK_FALSE(decode_member_report(bytes_view{content}.substr(0, size)));
+        const auto read = decode_member_report(bytes_view{content}.substr(0, size));
+        CHECK(read == (size == without_clients ? std::optional{leader_report()} : std::nullopt));
     }
     CHECK_FALSE(decode_member_report("\x7f" + content.substr(1)));
 }

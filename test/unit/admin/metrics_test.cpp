@@ -97,7 +97,7 @@ TEST_CASE("metrics: values stand under their names", "[admin]") {
 
 TEST_CASE("metrics: quotas and summaries are printed under ZooKeeper's names", "[admin]") {
     example all;
-    all.quotas.push_back({"app", 10, -1, 4, 200});
+    all.quotas.push_back({"/app", 10, -1, 4, 200});
     all.summaries.push_back({"fsynctime", 4, 10, 1, 5, {}});
     const bytes text = all.text();
     CHECK_THAT(text, Catch::Contains("\nzk_app_quota_count_limit_per_namespace\t10\n"));

@@ -21,7 +21,7 @@ measured_facts example() {
     facts.server.status.serving = true;
     facts.server.status.node_count = 7;
     facts.server.counters.commits = 3;
-    facts.quotas.push_back({"a\"b", 10, -1, 4, 200});
+    facts.quotas.push_back({"/a\"b", 10, -1, 4, 200});
     summary syncs{"fsynctime", 2, 9, 4, 5, replica::latency_histogram{}};
     syncs.times->add(std::chrono::milliseconds{4});
     syncs.times->add(std::chrono::milliseconds{5});

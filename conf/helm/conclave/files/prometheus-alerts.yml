@@ -359,12 +359,12 @@ groups:
             raises them.
 
       - alert: ConclaveQuotaNearlyFull
-        expr: max by (job, tenant, path) (conclave_quota_znodes > 0.8 * conclave_quota_znodes_limit or conclave_quota_bytes > 0.8 * conclave_quota_bytes_limit)
+        expr: max by (job, tenant) (conclave_quota_fullest_ratio) > 0.8
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "The quota of {{ $labels.path }} in the Conclave tenant {{ $labels.tenant }} is nearly full"
+          summary: "A znode quota in the Conclave tenant {{ $labels.tenant }} is nearly full"
           description: >-
-            The subtree has four fifths of its znodes or bytes. conclave du shows what fills it, and conclave setquota
-            raises the limit.
+            A subtree has {{ $value | humanizePercentage }} of its znodes or bytes. conclave why full names it, and
+            conclave setquota raises the limit.

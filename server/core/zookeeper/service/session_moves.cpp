@@ -25,6 +25,8 @@ bool session_keeper::on_message(server_id from, bytes_view frame) {
         on_touched(from, *touched);
     } else if (const auto* asked = std::get_if<revalidate_message>(&*message)) {
         on_revalidate(from, *asked);
+    } else if (const auto* ended = std::get_if<end_session_message>(&*message)) {
+        static_cast<void>(host_.place().is_leading && end_session(ended->session, now_));
     } else if (host_.place().is_leading) {
         on_declined(from, std::get<revalidate_answer>(*message));
     } else {

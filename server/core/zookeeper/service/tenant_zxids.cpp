@@ -24,12 +24,7 @@ void tenant_zxids::advance(zxid at, zxid seen) {
     newest = shown(at);
 }
 
-/// The clock has outrun all elections since the backup, unless the tenant was ahead of it.
 void tenant_zxids::jump_after_restore(epoch first) {
-    constexpr std::uint32_t unknown_election_count = 1U << 20U;
-    lead = newest.in_epoch() < first
-               ? 0
-               : newest.in_epoch().value - first.value + unknown_election_count;
     newest = resumable_from = shown({first, 0});
 }
 

@@ -99,6 +99,12 @@ void session_keeper::close_connection_of(session_id closed, connection_id except
 
 bool session_keeper::end_session(session_id which, instant now) {
     host_.begin_input(now);
+    const replica::ensemble_place place = host_.place();
+    if (place.is_following && sessions_.find(which) != nullptr &&
+        host_.version_of(place.leader) >= replica::peer_version_of_ending_sessions) {
+        send(place.leader, end_session_message{which});
+        return true;
+    }
     if (!host_.may_propose() || !sessions_.mark_closing(which)) {
         return false;
     }

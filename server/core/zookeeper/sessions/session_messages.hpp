@@ -64,6 +64,18 @@ struct revalidate_answer {
     friend bool operator==(const revalidate_answer&, const revalidate_answer&) = default;
 };
 
-using session_message = std::variant<touch_message, revalidate_message, revalidate_answer>;
+/// To the leader: an operator at the sender wants the session to end.
+struct end_session_message {
+    static constexpr std::uint8_t type_number = 86;
+
+    session_id session;
+
+    static void fields(auto& archive, auto& record) { archive(record.session); }
+
+    friend bool operator==(const end_session_message&, const end_session_message&) = default;
+};
+
+using session_message =
+    std::variant<touch_message, revalidate_message, revalidate_answer, end_session_message>;
 
 } // namespace conclave::zookeeper

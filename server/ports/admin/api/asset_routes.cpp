@@ -51,6 +51,7 @@ void add_asset_routes(route_table& to, const access::policy& policy) {
           {"/console_kubernetes.js", asset_console_kubernetes_js},
           {"/console_differences.js", asset_console_differences_js},
           {"/console_leases.js", asset_console_leases_js},
+          {"/console_sizes.js", asset_console_sizes_js},
           {"/console_tenants.js", asset_console_tenants_js},
           {"/console_why.js", asset_console_why_js}}) {
         add(to, path, see_console, "text/javascript; charset=utf-8", content);

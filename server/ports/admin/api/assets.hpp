@@ -28,6 +28,7 @@ extern const bytes_view asset_console_kubernetes_js;
 extern const bytes_view asset_console_differences_js;
 extern const bytes_view asset_console_leases_js;
 extern const bytes_view asset_console_why_js;
+extern const bytes_view asset_console_sizes_js;
 extern const bytes_view asset_console_tenants_js;
 extern const bytes_view asset_openapi_json;
 extern const bytes_view asset_takeover_html;

@@ -14,6 +14,7 @@
 #include <nlohmann/json.hpp>
 
 #include <chrono>
+#include <map>
 #include <memory>
 #include <optional>
 
@@ -485,16 +486,12 @@ void add_backup_routes(
         };
     };
     to.add({"GET", "/v1/backup", operation::back_up, with_desk(answer_backup)});
-    // Tenants have a desk of their own, so that they cannot keep the operator's backups out.
-    const auto of_tenants = std::make_shared<backup_desk>(*desk);
-    to.add(
-        {"GET",
-         "/v1/backup/tenant",
-         operation::operate,
-         [of_tenants](const routed_request& asked) {
-             answer_tenant_backup(*of_tenants, asked);
-         }}
-    );
+    // Each tenant has a desk of its own, so that it cannot keep the backups of others out.
+    const auto desks = std::make_shared<std::map<bytes, backup_desk>>();
+    const auto serve_tenant = [desks, unused = *desk](const routed_request& asked) {
+        answer_tenant_backup(desks->try_emplace(asked.by.tenant, unused).first->second, asked);
+    };
+    to.add({"GET", "/v1/backup/tenant", operation::operate, serve_tenant});
     to.add({"GET", "/v1/backup/log", operation::back_up, with_desk(answer_log)});
     to.add({"POST", "/v1/backup/confirmation", operation::back_up, with_desk(answer_confirmation)});
     to.add({"POST", "/v1/restore", operation::operate, {}, 0, refusal_of_restore});

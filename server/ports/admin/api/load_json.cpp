@@ -44,6 +44,16 @@ json client_json(const client_load& client) {
         {"command", command.empty() ? json(nullptr) : json(command)}};
 }
 
+json distant_json(const distant_client& client) {
+    return {
+        {"server_id", client.server.value},
+        {"address", client.address},
+        {"session_id",
+         client.session == session_id{} ? json(nullptr) : json(hex(client.session.value))},
+        {"core_percent", client.core_percent},
+        {"operations_per_s", client.operations_per_s}};
+}
+
 json budget_json(const budget_facts& budget) {
     const replica::budget_limits& limits = budget.state.limits;
     const auto rate = [](std::int64_t limit) {
@@ -94,13 +104,16 @@ json load_json(const load_facts& facts) {
     std::ranges::transform(facts.clients, std::back_inserter(clients), client_json);
     json budgets = json::array();
     std::ranges::transform(facts.budgets, std::back_inserter(budgets), budget_json);
+    json others = json::array();
+    std::ranges::transform(facts.other_clients, std::back_inserter(others), distant_json);
     return {
         {"answer", load_answer(facts)},
         {"period_ms", facts.period.count()},
         {"busy_percent", percent_of(facts.busy_share)},
         {"longest_wait_ms", stretch_ms(facts)},
         {"clients", std::move(clients)},
-        {"budgets", std::move(budgets)}};
+        {"budgets", std::move(budgets)},
+        {"other_clients", std::move(others)}};
 }
 
 } // namespace conclave::admin

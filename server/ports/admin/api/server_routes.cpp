@@ -77,9 +77,9 @@ void add_metrics_route(route_table& to, const route_context& context) {
                     [by = asked.by](server_view& view, replica::instant now) {
                         measured_facts measured = view.measured_now(by, now);
                         measured.load = view.load_now(by, now);
-                        measured.quotas.append_range(view.quotas_of_tenants(by));
                         prometheus::exposition of_tenants;
                         add_tenant_metrics(of_tenants, view.tenant_usage());
+                        add_quota_metrics(of_tenants, view, measured.quotas);
                         measured.registered_metrics =
                             view.registered_metrics(false, now) + of_tenants.take();
                         return measured;

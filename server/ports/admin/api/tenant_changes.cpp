@@ -86,6 +86,7 @@ http_response refusal_of_change(bytes_view name, tenants::outcome is) {
          400,
          "the minimum session timeout would exceed the maximum: change both"},
         {has_data, 409, "the tenant {0} has data: add --replace to replace it"},
+        {changed, 409, "the tenant {0} has changed during the load: repeat the command"},
         {over_quota, 507, "the data exceeds the bytes of tenant {0}: see conclave tenant set"},
         {load_ended,
          409,

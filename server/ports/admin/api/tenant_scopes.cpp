@@ -10,7 +10,10 @@ namespace conclave::admin {
 namespace {
 
 void get_tenant_metrics(const route_context& context, const routed_request& asked) {
-    context.core.ask_at_once(metrics_for_tenant, [asked](bytes page) {
+    const auto measure = [by = asked.by](server_view& view, replica::instant now) {
+        return metrics_for_tenant(view, by, now);
+    };
+    context.core.ask_at_once(measure, [asked](bytes page) {
         asked.exchange->respond({200, bytes{prometheus_content_type}, std::move(page), {}});
     });
 }

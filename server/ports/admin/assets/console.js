@@ -198,13 +198,31 @@ function show() {
   refreshAndRepeat(generation);
 }
 
-/** Puts new content in place of the old one; what had the focus has it again, by its data-key. */
+/** The elements that match, each under a name that is the same after a refresh. */
+function named(container, selector, nameOf) {
+  const seen = new Map();
+  return new Map([...container.querySelectorAll(selector)].map(each => {
+    const name = nameOf(each);
+    seen.set(name, (seen.get(name) ?? 0) + 1);
+    return [name + ' ' + seen.get(name), each];
+  }));
+}
+
+const controlsIn = container => named(container, 'a, button, summary, [data-key]', each => each.dataset.key ?? each.getAttribute('href') ?? each.textContent);
+const sectionsIn = container => named(container, 'details', each => each.closest('tr')?.cells[0].textContent ?? each.firstChild.textContent);
+
+/** Puts new content in place of the old one, and keeps the focus, the open sections and the scroll positions. */
 function renew(container, ...content) {
-  const key = container.contains(document.activeElement) ? document.activeElement.dataset.key : null;
-  const offsets = [...container.querySelectorAll('.scroll')].map(each => each.scrollLeft);     // of tables that are wider than a phone
+  const hasFocus = container.contains(document.activeElement);
+  const [focused] = hasFocus && [...controlsIn(container)].find(([, each]) => each === document.activeElement) || [];
+  const opened = [...sectionsIn(container)].filter(([, each]) => each.open).map(([name]) => name);
+  const scrolled = () => [container, ...container.querySelectorAll('.scroll, pre')];
+  const offsets = scrolled().map(each => [each.scrollLeft, each.scrollTop]);
   container.replaceChildren(...content);
-  container.querySelectorAll('.scroll').forEach((each, index) => { each.scrollLeft = offsets[index] ?? 0; });
-  if (key) container.querySelector('[data-key="' + CSS.escape(key) + '"]')?.focus({preventScroll: true});
+  const sections = sectionsIn(container);
+  for (const name of opened) sections.get(name)?.setAttribute('open', '');
+  scrolled().forEach((each, index) => each.scrollTo(...offsets[index] ?? [0, 0]));
+  if (focused) controlsIn(container).get(focused)?.focus({preventScroll: true});
 }
 
 /** A table of head cells and rows; a row is an array of cells, a cell text, a node, or [text, class]. */
@@ -252,7 +270,17 @@ document.addEventListener('keydown', event => {
   else if (event.key === '/') { event.preventDefault(); if (!$('path')) location.hash = isOnlyEtcd ? '#/keys/' : '#/tree/'; setTimeout(() => $('path')?.select()); }
 });
 
-window.addEventListener('hashchange', () => {
+const unsavedDialog = () => [...document.querySelectorAll('dialog[open]')].find(each => each.hasUnsavedText?.());
+
+window.addEventListener('beforeunload', event => { if (unsavedDialog()) event.preventDefault(); });
+
+window.addEventListener('hashchange', event => {
+  const editor = unsavedDialog();
+  if (editor) {     // as after Escape
+    history.pushState(null, '', event.oldURL);
+    editor.dispatchEvent(new Event('cancel', {cancelable: true}));
+    return;
+  }
   // A question about one view makes no sense over another.
   document.querySelectorAll('dialog[open]:not(#sign-in-dialog)').forEach(each => each.close());
   show();

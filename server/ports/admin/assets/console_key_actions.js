@@ -92,3 +92,15 @@ async function deleteKey(id, change) {
   const detail = 'Revision ' + change.mod_revision + ', ' + size(bytesOf(change.value).length) + '. Its history remains until the next compaction.';
   if (await confirmed('Delete ' + keyName(id) + '?', detail, 'Delete')) await attempt(() => writeKey('DELETE', id, change.mod_revision), 'Deleted.');
 }
+
+const downloadValue = (id, change) => saveFile(keyName(id).split('/').at(-1) + '.' + change.mod_revision, [bytesOf(change.value)]);
+
+/** Writes an old value as a new revision, unless the key changes while the user is asked. */
+async function restoreValue(id, change) {
+  const [newest] = (await get('/v1/key-history?limit=1&key=' + id)).changes;
+  const detail = 'Its value becomes that of revision ' + change.mod_revision + ' again. ' +
+    (newest.value ? 'The current value stays in the history.' : 'The key is created without a lease.');
+  if (await confirmed('Restore ' + keyName(id) + '?', detail, 'Restore')) {
+    await attempt(() => writeKey('PUT', id, newest.value ? newest.mod_revision : 0, bytesOf(change.value)), 'Restored.');
+  }
+}

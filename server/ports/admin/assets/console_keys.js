@@ -62,7 +62,7 @@ function keyTree(showsDeleted, onChoice) {
 
   async function row(prefix, entry) {
     const id = keyId(entry.key), isFolder = entry.type === 'folder', isOpen = isFolder && pageCounts.has(id);
-    return h('li', {role: 'none'}, h('button', {type: 'button', class: 'item ' + entry.type, role: 'treeitem', 'data-key': entry.type + id,
+    return h('li', {role: 'none'}, h('button', {type: 'button', class: 'item ' + entry.type, role: 'treeitem', 'data-key': entry.type + id, tabindex: -1,
       'aria-selected': String(!isFolder && id === selected), 'aria-expanded': isFolder ? String(isOpen) : null,
       onclick: () => { onChoice(id); if (isFolder) setPages(id, isOpen ? 0 : 1); else location.hash = '#/keys/' + id; }},
     !isFolder ? '\u00a0\u00a0' : isOpen ? '\u25be ' : '\u25b8 ', h('span', {}, keyName(id.slice(prefix.length)) || '(this key)'),
@@ -79,7 +79,7 @@ function keyTree(showsDeleted, onChoice) {
     }
     const rows = entries.map(each => row(prefix, each));
     if (from) {
-      rows.push(h('li', {role: 'none'}, h('button', {type: 'button', class: 'item', 'data-key': 'more' + prefix,
+      rows.push(h('li', {role: 'none'}, h('button', {type: 'button', class: 'item', 'data-key': 'more' + prefix, tabindex: -1,
         onclick: () => setPages(prefix, pageCounts.get(prefix) + 1)}, '\u00a0\u00a0more ...')));
       // The way to the selected key is shown even if it is beyond these pages.
       const [far] = selected.startsWith(prefix) ? (await readPage(prefix, selected, 1)).entries : [];
@@ -105,6 +105,8 @@ function keyTree(showsDeleted, onChoice) {
       const mine = ++readings, content = await folder('');
       if (mine !== readings) return;
       renew(node, content);
+      // The arrow keys move within the tree, so that Tab leaves it.
+      (node.querySelector('[aria-selected="true"]') ?? node.querySelector('.item'))?.setAttribute('tabindex', 0);
       totals.update(revision);
     },
     scrollToSelected() {
@@ -161,7 +163,10 @@ function keyPane() {
         h('div', {class: 'tabs'}, forms.map(each => button(each, each === used, () => { form = each; }))),
         h('pre', {id: 'data'}, content() || h('span', {class: 'soft'}, 'empty')),
         used === 'fields' ? h('p', {class: 'soft'}, 'Numbers are the field numbers in the generated.proto of this kind. Empty fields are omitted.') : null,
-        may.write_key && isNewest ? writeButtons(change, Boolean(object)) : null]);
+        may.write_key && isNewest ? writeButtons(change, Boolean(object)) : null,
+        h('div', {class: 'tabs'}, h('button', {type: 'button', onclick: () => downloadValue(id, change)}, 'Download'),
+          !may.write_key ? whyReadOnly() : isNewest ? null : h('button', {type: 'button',
+            onclick: () => restoreValue(id, change).then(() => { before = chosen = null; refreshNow(); })}, 'Restore'))]);
   }
 
   function historyCard(page, current) {
@@ -173,7 +178,7 @@ function keyPane() {
       page.next_before ? button('Older', null, () => { before = page.next_before; }) : null));
   }
 
-  return {node,
+  return {node, hasKey: () => node.querySelector('h2.key') !== null,
     select(key) {
       node.replaceChildren();     // its buttons would write the value of the previous key to this one
       id = key;
@@ -187,14 +192,16 @@ function keyPane() {
       const changeBefore = async end => (await read(1, end)).changes[0];
       const change = chosen && await changeBefore(chosen + 1) || page.changes[0];
       const earlier = change && await changeBefore(change.mod_revision);
+      const matches = id && !change && !id.endsWith('/') ? await get('/v1/keys?limit=' + pageSize + '&prefix=' + id) : {entries: []};
       if (asked !== choice()) return;
       if (!change) before = null;
       // Drawing again would end a selection of text.
-      const state = [asked, page.changes[0]?.mod_revision, page.compacted_revision, may.write_key].join();
+      const state = [asked, page.changes[0]?.mod_revision, page.compacted_revision, JSON.stringify([may, matches])].join();
       if (state === shown) return;
       shown = state;
       const isNewest = !before && change?.mod_revision === page.changes[0]?.mod_revision;
       renew(node, ...change ? [valueCard(change, isNewest), panel('Changes in revision ' + change.mod_revision, differenceOf(change, earlier)), historyCard(page, change)]
+        : matches.entries.length ? [panel('Keys that begin with ' + keyName(id), keyList(matches.entries.map(each => each.key), matches.next_from))]
         : [h('div', {class: 'card soft key'}, !id || id.endsWith('/') ? 'Select a key to see its value and its history.' : 'There is no key ' + keyName(id) + '.')]);
     }};
 }
@@ -206,7 +213,7 @@ function keys(rest) {
   const action = (text, run) => h('button', {type: 'button', onclick: () => run(field.id())}, text);
   const create = action('Create', id => createKey(foldersAbove(id).at(-1)));
   let selected = '';
-  const search = action('Search', id => searchKeys(id === selected && !id.endsWith('/') ? '' : id));
+  const search = action('Search', id => searchKeys(id === selected && pane.hasKey() ? '' : id));
   const select = below => {
     const id = selected = idInHash(below);
     field.set(id);
@@ -222,6 +229,7 @@ function keys(rest) {
   return etcdView({name: 'keys', select, refresh},
     h('form', {class: 'path', onsubmit: event => { event.preventDefault(); location.hash = '#/keys/' + field.id(); }},
       field.node, h('button', {type: 'submit'}, 'Go'), search, action('Watch', id => { location.hash = '#/changes/' + id; }),
-      action('Export', exportKeys), create, h('label', {class: 'inline'}, deleted, 'deleted keys')),
+      action('Export', exportKeys), action('Sizes', id => showPrefixSizes(id === selected && pane.hasKey() ? foldersAbove(id).at(-1) : id)), create,
+      h('label', {class: 'inline'}, deleted, 'deleted keys')),
     h('div', {class: 'split'}, list.node, pane.node));
 }

@@ -70,13 +70,25 @@ function keyLocks() {
   let chosen = null;
   const chooser = id => h('button', {type: 'button', class: 'mono', 'data-key': 'lock-' + id, 'aria-pressed': String(id === chosen),
     onclick: () => { chosen = id; refreshNow(); }}, keyName(id));
-  return {node, async refresh() {
+  const queueCard = (id, queue) => panel(h('span', {class: 'mono key'}, keyName(id)), h('p', {class: 'key'}, sentence(queue.answer)),
+    table(['', 'Contender', 'Client', 'Lease', 'Expires in'], queue.contenders.map((each, index) =>
+      [index ? ['waits, place ' + index, 'still'] : ['holds it', 'good still'], ...contender(each)]), 'No contenders.'));
+
+  /** Nothing unless a lock of etcd clients has the name of that path, with or without its slash, and no znode has it. */
+  async function cardOfName(path) {
+    if (await get('/v1/children' + encodePath(path) + '?limit=1').then(() => true, problem => problem.status !== 404)) return null;
+    for (const id of [path, path.slice(1)].map(idOfText)) {
+      const queue = await getIfPermitted('/v1/why/key-lock?name=' + id);
+      if (queue?.contenders.length) return queueCard(id, queue);
+    }
+    return null;
+  }
+
+  return {node, cardOfName, async refresh() {
     const page = await getIfPermitted('/v1/key-locks');
     if (!page) return renew(node, keysHidden(title));
     const queue = chosen && await get('/v1/why/key-lock?name=' + chosen);
-    renew(node, !queue ? '' : panel(h('span', {class: 'mono key'}, keyName(chosen)), h('p', {class: 'key'}, sentence(queue.answer)),
-      table(['', 'Contender', 'Client', 'Lease', 'Expires in'], queue.contenders.map((each, index) =>
-        [index ? ['waits, place ' + index, 'still'] : ['holds it', 'good still'], ...contender(each)]), 'No contenders.')),
+    renew(node, queue ? queueCard(chosen, queue) : '',
     page.is_complete && !page.locks.length && !isOnlyEtcd ? '' : panel(title, table(['Lock', 'Holder', 'Client', 'Lease', 'Expires in', 'Waiting'], page.locks.map(each =>
       [chooser(keyId(each.name)), ...each.holder ? contender(each.holder) : ['-', '-', '-', '-'], number(each.waiter_count)]), 'None found.'),
     page.is_complete ? null : h('p', {class: 'soft'}, 'The list is incomplete.', h('span', {class: 'zookeeper'}, ' conclave why lock -kv NAME shows any lock.'))));

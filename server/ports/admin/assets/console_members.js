@@ -161,10 +161,12 @@ async function beat() {
 let may = {};               // the permissions of the caller, by the names of /v1/access
 let hasDeclined = false;    // to sign in: the page does not ask by itself again
 
+const permissionsIn = access => ({...access.may, are_writes_enabled: access.writes_enabled});
+
 /** If a busy server does not answer, the known permissions remain. Without them, the page would ask the user to sign in again. */
 async function learnAccess() {
   const access = await get('/v1/access').catch(() => null);
-  may = access?.may ?? may;
+  may = access ? permissionsIn(access) : may;
 }
 
 function showIdentity() {
@@ -212,7 +214,7 @@ async function signIn(event) {
       return refuse(!token ? 'This server does not accept a name and password.'
         : 'This token is not valid.' + (file ? ' The token is in ' + decodeURIComponent(file) + '.' : ''));
     }
-    setAuthorization(claim, (await reply.json()).may);
+    setAuthorization(claim, permissionsIn(await reply.json()));
   } catch {
     return refuse('The server does not answer.');
   }

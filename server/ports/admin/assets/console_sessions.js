@@ -37,9 +37,9 @@ function sessions() {
     'data-sort': name !== order ? null : isDescending ? 'descending' : 'ascending',
     onclick: () => { isDescending = name === order ? !isDescending : beginsHigh; order = name; offset = 0; refreshNow(); }}, title);
   const query = () => new URLSearchParams({limit: pageSize, offset, sort: order, descending: isDescending, match: filter.value.trim()}).toString();
-  const ended = h('div');
+  const ended = h('div'), busiest = h('div');
   $('view').append(h('div', {class: 'stack'}, h('div', {class: 'path'}, filter, found), hosts, detail,
-    h('div', {class: 'card'}, h('h2', {}, 'Sessions'), rows, h('div', {class: 'path'}, first, more)), ended));
+    h('div', {class: 'card'}, h('h2', {}, 'Sessions'), rows, h('div', {class: 'path'}, first, more)), busiest, ended));
   return {name: 'sessions', everyMs: 2000, async refresh() {
     const text = filter.value.trim(), asked = query();
     const page = await get('/v1/sessions?' + asked);
@@ -57,7 +57,8 @@ function sessions() {
         return [placeOf(each), serverOf(each), chooser(each.session_id), number(each.ephemeral_count), time(at?.idle_ms),
           time(each.expires_in_ms), time(each.timeout_ms), number(at?.received_count), mono(at?.last_zxid)];
       }), text ? 'No session matches.' : 'No sessions.'));
-    const over = await get('/v1/why/sessions?closed');
+    const [over, {core}] = await Promise.all([get('/v1/why/sessions?closed'), get('/v1/why/slow')]);
+    renew(busiest, busiestClients(core));
     renew(ended, panel('Ended lately', endedTable(over.sessions.slice(0, 20), 'ended')));
     if (chosen) renew(detail, await sessionCard(chosen, refreshNow));
   }};
@@ -113,7 +114,7 @@ function locks(rest) {
       };
       renew(rows, ...[listed('Locks and elections', ['Lock', 'Holder', 'Client', 'Server', 'Waiting'], true, 'No locks on nodes.'),
         listed('Groups and queues', ['Node', 'First', 'Client', 'Server', 'Members'], false, '')].filter(Boolean));
-      if (chosen) renew(detail, await lockCard(chosen));
+      if (chosen) renew(detail, await onKeys.cardOfName(chosen) ?? await lockCard(chosen));
       await onKeys.refresh();
     }};
 }

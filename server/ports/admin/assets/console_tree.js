@@ -36,6 +36,17 @@ function tree(rest) {
     open.set(path, {children: before.concat(page.children), next: page.next_after, cversion: page.cversion});
   }
 
+  /** Reads as many pages again as are shown. */
+  async function reload(path) {
+    const known = open.get(path), children = [];
+    let page = null;
+    do {
+      page = await get('/v1/children' + encodePath(path) + '?stat&limit=' + pageSize + (page ? '&after=' + encodeURIComponent(page.next_after) : ''));
+      children.push(...page.children);
+    } while (page.next_after && children.length < known.children.length);
+    if (open.get(path) === known) open.set(path, {children, next: page.next_after, cversion: page.cversion});
+  }
+
   async function toggle(path) {
     open.has(path) ? open.delete(path) : await load(path);
     draw();
@@ -43,7 +54,7 @@ function tree(rest) {
 
   function item(path, name, childCount, isRoot = false) {
     const mark = childCount || isRoot ? (open.has(path) ? '\u25be ' : '\u25b8 ') : '\u00a0\u00a0 ';
-    return h('button', {type: 'button', class: 'item', role: 'treeitem', 'data-path': path, tabindex: path === selected ? 0 : -1,
+    return h('button', {type: 'button', class: 'item', role: 'treeitem', 'data-path': path, 'data-key': path, tabindex: path === selected ? 0 : -1,
       'aria-selected': String(path === selected), 'aria-expanded': childCount || isRoot ? String(open.has(path)) : null,
       onclick: () => { location.hash = '#/tree' + encodePath(path); if (path === selected && (childCount || isRoot)) toggle(path).catch(report); },
       ondblclick: () => toggle(path).catch(report)},
@@ -57,7 +68,7 @@ function tree(rest) {
       return h('li', {role: 'none'}, item(below, each.name, each.stat ? each.stat.child_count : 0), open.has(below) ? family(below) : null);
     });
     if (known.next) {
-      rows.push(h('li', {role: 'none'}, h('button', {type: 'button', class: 'item', 'data-more': path,
+      rows.push(h('li', {role: 'none'}, h('button', {type: 'button', class: 'item', 'data-more': path, 'data-key': 'more ' + path,
         onclick: () => load(path, known.next).then(draw).catch(report)}, '\u00a0\u00a0 more ...')));
     }
     if (known.far && !known.children.some(each => each.name === known.far.name)) {
@@ -68,11 +79,7 @@ function tree(rest) {
   }
 
   function draw() {
-    const focused = document.activeElement && document.activeElement.dataset ? document.activeElement.dataset.path : null;
-    const top = list.scrollTop;
-    list.replaceChildren(h('ul', {}, h('li', {role: 'none'}, item('/', '/', 0, true), open.has('/') ? family('/') : null)));
-    list.scrollTop = top;
-    if (focused) list.querySelector('[data-path="' + CSS.escape(focused) + '"]')?.focus({preventScroll: true});
+    renew(list, h('ul', {}, h('li', {role: 'none'}, item('/', '/', 0, true), open.has('/') ? family('/') : null)));
   }
 
   const report = problem => alertText(problem.message);
@@ -129,7 +136,7 @@ function tree(rest) {
     for (const [path, known] of [...open]) {
       try {
         const now = await get('/v1/children' + encodePath(path) + '?limit=1');
-        if (now.cversion !== known.cversion || known.children.length <= pageSize) await load(path);
+        if (now.cversion !== known.cversion || known.children.length <= pageSize) open.has(path) && await reload(path);
       } catch (problem) {
         if (problem.status !== 404 && problem.status !== 403) throw problem;
         open.delete(path);
@@ -138,7 +145,7 @@ function tree(rest) {
   }
 
   function showNode(node, acl) {
-    const key = JSON.stringify([node, acl, form, may.write_node]);
+    const key = JSON.stringify([node, acl, form, may]);
     if (key === shownData) return;
     shownData = key;
     const text = asText(node.data);
@@ -147,14 +154,15 @@ function tree(rest) {
       onclick: () => { form = each; shownData = null; showNode(node, acl); }}, each));
     const change = h('div', {class: 'tabs'},
       node.stat.child_count ? h('button', {type: 'button', onclick: () => searchBelow(node.path)}, 'Search below') : null,
+      node.stat.child_count ? h('button', {type: 'button', onclick: () => showSubtreeSizes(node.path)}, 'Sizes') : null,
       h('button', {type: 'button', onclick: () => exportSubtree(node.path)}, 'Export'), may.write_node ? [
       isEditable(text) ? h('button', {type: 'button', onclick: () => editNode(node, text)}, 'Edit') : null,
       h('button', {type: 'button', onclick: () => createChild(node.path)}, 'Create child'),
       node.path === '/' ? null : node.stat.child_count ? h('span', {class: 'soft'}, 'To delete this node, first delete its children (conclave rm -r deletes all of them).')
-        : h('button', {type: 'button', class: 'danger', onclick: () => deleteNode(node)}, 'Delete')] : null);
+        : h('button', {type: 'button', class: 'danger', onclick: () => deleteNode(node)}, 'Delete')] : whyReadOnly());
     const rows = Object.entries(node.stat).map(([name, value]) => h('tr', {}, h('th', {}, name.replace(/_(ms|bytes)$/, '').replaceAll('_', ' ')),
       h('td', {class: 'mono'}, name.endsWith('time_ms') ? when(value) : name.endsWith('_bytes') ? size(value) : String(value ?? '-'))));
-    pane.replaceChildren(
+    renew(pane,
       h('div', {class: 'card'}, h('h2', {class: 'mono'}, node.path), h('div', {class: 'tabs'}, tabs),
         h('pre', {id: 'data'}, node.data === null ? h('span', {class: 'soft'}, 'null') : shape(node.data, text, chosen)), change),
       h('div', {class: 'card scroll'}, h('h2', {}, 'Stat'), h('table', {}, h('tbody', {}, rows))),
@@ -261,7 +269,7 @@ function pathSearch(go) {
     clearTimeout(waiting);
     offer([]);
     input.blur();
-    go(path.replace(/\/+$/, '') || '/');
+    go(path.replace(/\/+$/, '').replace(/^\/?/, '/'));
   }
 
   async function look() {
@@ -308,15 +316,18 @@ function formDialog(title, fields, verb, submit, doneText, warningOf = () => '')
     if (await attempt(submit, doneText, text => { dialog.open ? failure.replaceChildren(text) : notify(text, true); })) dialog.close('done');
     button.disabled = false;
   };
-  const oncancel = event => {
+  const hasUnsavedText = () => {
     const area = dialog.querySelector('textarea');
-    if (area.value === area.defaultValue.replaceAll('\r', '')) return;
+    return !button.disabled && area.value !== area.defaultValue.replaceAll('\r', '');
+  };
+  const oncancel = event => {
+    if (!hasUnsavedText()) return;
     event.preventDefault();
     failure.replaceChildren('Your text is not saved. Cancel discards it.');
   };
   const dialog = h('dialog', {class: 'wide', 'aria-label': title, oncancel}, h('form', {onsubmit, oninput: () => warn('')}, h('h2', {}, title), failure, fields, warning,
     h('menu', {}, h('button', {type: 'button', onclick: () => dialog.close()}, 'Cancel'), button)));
-  document.body.append(dialog);
+  document.body.append(Object.assign(dialog, {hasUnsavedText}));
   dialog.showModal();
   return new Promise(resolve => dialog.addEventListener('close', () => {
     dialog.remove();
@@ -345,6 +356,10 @@ function jsonWarning(before, after) {
   }
 }
 
+/** A note in the place of the buttons for changes, for those who have signed in. */
+const whyReadOnly = () => may.operate && !may.are_writes_enabled
+  ? h('span', {class: 'soft'}, 'This server allows no changes here: see admin.enableWrites.') : null;
+
 /** The target of a write that fails unless the node is still the one that the page shows. */
 function unchanged(node) {
   return '/v1/znodes' + encodePath(node.path) + '?' + new URLSearchParams({version: node.stat.version, czxid: node.stat.czxid});
@@ -353,7 +368,7 @@ function unchanged(node) {
 async function editNode(node, text) {
   const data = textField('Data', text);
   const save = () => ask(unchanged(node), {method: 'PUT', body: data.text()}).catch(problem => {
-    if (problem.status === 412) problem.message += ' Copy your text, and open the editor again.';
+    if (problem.status === 412) problem.message = 'Somebody has changed or replaced this node since you opened it. Copy your text, and open the editor again.';
     throw problem;
   });
   if (await formDialog('Edit ' + node.path, data.node, 'Save', save, 'Saved.', () => jsonWarning(text, data.text()))) show();
@@ -363,6 +378,8 @@ async function createChild(parent) {
   const name = h('input', {name: 'name', autocomplete: 'off', spellcheck: 'false'}), data = textField('Data', '');
   const mode = h('select', {name: 'mode'}, ['persistent', 'persistent_sequential', 'container'].map(each => h('option', {value: each}, each.replace('_', ', '))));
   await formDialog('Create a child of ' + parent, [h('label', {}, 'Name', name), h('label', {}, 'Type', mode), data.node], 'Create', async () => {
+    // A browser would resolve the dots in the URL, and so create another node.
+    if (/\/|^\.\.?$/.test(name.value)) throw new Problem(400, 'A name cannot contain a slash, and cannot be . or ..');
     const made = await ask('/v1/znodes' + encodePath(join(parent, name.value)) + '?mode=' + mode.value, {method: 'POST', body: data.text()});
     location.hash = '#/tree' + encodePath(made.path);
   }, 'Created.');

@@ -5,10 +5,12 @@
 
 function traffic() {
   const operations = h('div'), prefixes = h('div'), connections = h('div'), calls = h('div', {class: 'stack'});
-  $('view').append(isOnlyEtcd ? calls : h('div', {class: 'stack'}, prefixes, h('div', {class: 'split even'}, operations, connections), calls));
+  const clients = h('div');
+  $('view').append(isOnlyEtcd ? h('div', {class: 'stack'}, clients, calls) : h('div', {class: 'stack'}, clients, prefixes, h('div', {class: 'split even'}, operations, connections), calls));
   let before = null;
   return {name: 'traffic', everyMs: 2000, async refresh() {
-    const now = await get('/v1/top');
+    const [now, {core}] = await Promise.all([get('/v1/top'), get('/v1/why/slow')]);
+    renew(clients, busiestClients(core));
     now.at = performance.now();
     const rateOf = (list, key, each, earlier = before) => {
       const old = earlier?.[list]?.find(other => other[key] === each[key]);
@@ -30,6 +32,20 @@ function traffic() {
     renew(calls, ...callPanels(now.etcd, (list, key, each) => rate(rateOf(list, key, each, before?.etcd))));
     before = now;
   }};
+}
+
+/** Cells about sessions and budgets, which `conclave-etcd` lacks. */
+const ofZooKeeper = (...cells) => isOnlyEtcd ? [] : cells;
+
+/** The clients of all servers by their rate. The other panels show only this server, so a single one needs none. */
+function busiestClients(core) {
+  if (!(pulse.known?.members.length > 1)) return '';
+  // The work for the writes of other servers appears under their names.
+  const own = core.clients.filter(each => !each.address.startsWith('server ')).map(each => ({...each, server_id: pulse.known.server_id}));
+  const all = [...own, ...core.other_clients].sort((left, right) => right.operations_per_s - left.operations_per_s).slice(0, 10);
+  return panel('The busiest clients of the cluster', table(['Client', 'Server', ...ofZooKeeper('Session'), 'Operations', 'Core of that server'],
+    all.map(each => [mono(each.address), serverOf(each), ...ofZooKeeper(mono(each.session_id)), [count.format(each.operations_per_s) + ' /s', 'number'],
+      [each.core_percent + ' %', 'number']]), 'No client is busy.'));
 }
 
 /** How much of the most, as a bar. */
@@ -67,7 +83,6 @@ function slowTable(requests) {
 /** The clients that take the core's time, and the budgets that limit them. */
 function loadPanel(core) {
   const limit = value => value === null ? '-' : number(value);
-  const ofZooKeeper = (...cells) => isOnlyEtcd ? [] : cells;     // budgets are nodes
   return panel('Which clients use the core thread?', h('p', {}, sentence(core.answer)),
     table(['Client', ...ofZooKeeper('Session', 'Protocol'), 'Prefix', 'Core', '', 'Operations', ...ofZooKeeper('To halve its rate')],
       core.clients.filter(each => each.core_percent > 0).map(each => [mono(each.address), ...ofZooKeeper(mono(each.session_id || '-'), each.protocol),
@@ -79,12 +94,12 @@ function loadPanel(core) {
 }
 
 function slow() {
-  const shown = h('div'), load = h('div');
+  const shown = h('div'), load = h('div', {class: 'stack'});
   $('view').append(h('div', {class: 'stack'}, shown, load));
   return {name: 'slow', everyMs: 2000, async refresh() {
     const known = await get('/v1/why/slow');
     renew(shown, panel('Slow requests', h('p', {}, sentence(known.answer)), slowTable(known.requests), slowCallTable(known.etcd_calls)));
-    renew(load, loadPanel(known.core));
+    renew(load, busiestClients(known.core), loadPanel(known.core));
   }};
 }
 
@@ -118,7 +133,8 @@ function leaderPanel(known) {
     h('p', {class: 'soft'}, 'This server\u2019s own vote: ' + (known.own_vote.candidate_id ? 'for server ' + known.own_vote.candidate_id +
       ' in ' + epochWord + ' ' + known.own_vote.epoch : 'none yet')),
     table(['Server', 'Voter', 'Connection', 'Reported state', 'Its vote for this server', 'Address'], known.members.map(each => [each.server_id,
-      each.is_voter ? 'yes' : 'no', link(each), each.says ? each.says.role + (each.says.leader_id ? ', leader ' + each.says.leader_id : '') : '-',
+      each.is_voter ? 'yes' : 'no', link(each),
+      !each.is_self && !each.is_linked ? h('span', {class: 'bad'}, 'down') : each.says ? each.says.role + (each.says.leader_id ? ', leader ' + each.says.leader_id : '') : '-',
       vote(each), mono(plainAddress(each.address))]), 'No members.'),
     known.elections.length ? h('details', {}, h('summary', {}, 'Elections seen by this server'), table(['When', 'Duration', 'Leader', isOnlyEtcd ? 'Term' : 'Epoch'],
       known.elections.map(each => [ago(each.at_ms), [duration(each.took_ms), 'number'], number(each.leader_id), number(each.epoch)]))) : null);

@@ -120,7 +120,6 @@ struct quota_facts {
     std::int64_t bytes_limit = -1;
     std::int64_t count_used = 0;
     std::int64_t bytes_used = 0;
-    std::string tenant{}; ///< empty: `default`
 };
 
 /// A hard limit counts before a soft one.

@@ -22,12 +22,22 @@ struct budget_facts {
     bool is_used_up = false; ///< a request would wait now
 };
 
+/// A client of another server, as that server has reported it.
+struct distant_client {
+    server_id server;
+    bytes address;
+    session_id session;
+    std::int64_t core_percent{};
+    std::int64_t operations_per_s{};
+};
+
 struct load_facts {
     std::chrono::milliseconds period{};
     double busy_share = 0; ///< of the period, from 0 to 1
     std::chrono::microseconds longest_stretch{};
     std::vector<client_load> clients;  ///< the ten heaviest, the heaviest first
     std::vector<budget_facts> budgets; ///< the first thousand of each protocol
+    std::vector<distant_client> other_clients{};
 };
 
 /// The command of the shell that would halve the client's rate; empty if there is none.

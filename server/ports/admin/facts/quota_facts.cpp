@@ -20,9 +20,6 @@ std::vector<quota_facts> sum_by_namespace(const std::vector<quota_facts>& all) {
     std::map<bytes, quota_facts> sums;
     for (const quota_facts& each : all) {
         const bytes name = each.path.substr(1, each.path.find('/', 1) - 1);
-        if (!each.tenant.empty()) {
-            continue;
-        }
         quota_facts& sum = sums.try_emplace(name, name, 0, 0).first->second;
         for (const auto member :
              {&quota_facts::count_limit,

@@ -81,7 +81,7 @@ ensemble_watch::followers_in(const replica::ensemble_status& known, replica::tim
     return followers;
 }
 
-void ensemble_watch::report(replica::instant now) {
+void ensemble_watch::report(replica::instant now, std::vector<busy_client> busiest) {
     collect(now);
     const replica::ensemble_status known = server_.current_ensemble_status();
     if (known.is_alone) {
@@ -105,6 +105,7 @@ void ensemble_watch::report(replica::instant now) {
     own.version = version_;
     own.followers = followers_in(known, now.monotonic);
     own.clients = next_clients();
+    own.busiest = std::move(busiest);
     for (const replica::member_status& each : known.members) {
         const member_contact* const contact = others_.find(each.id);
         if (contact != nullptr && contact->is_heard(now.monotonic)) {

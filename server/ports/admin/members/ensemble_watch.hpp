@@ -37,7 +37,7 @@ public:
     void set_console(bytes url) { console_ = std::move(url); }
 
     /// Reports to the other members. To be called twice a second.
-    void report(replica::instant now);
+    void report(replica::instant now, std::vector<busy_client> busiest = {});
 
     /// Reads the reports that have arrived. Returns true once when this server begins to serve, and
     /// once for each member that has not heard from it. Cheap enough for the end of each batch.

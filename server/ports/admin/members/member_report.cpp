@@ -26,7 +26,7 @@ bool is_any_address(bytes_view host) {
 
 bytes encode(const member_report& from) {
     bytes content;
-    jute::writer{content}(from);
+    jute::writer{content}(from, from.busiest);
     return content;
 }
 
@@ -34,6 +34,9 @@ std::optional<member_report> decode_member_report(bytes_view content) {
     member_report read;
     jute::reader in{content};
     in(read);
+    if (in.ok() && !in.rest().empty()) {
+        in(read.busiest);
+    }
     return in.ok() && read.role <= zab::role::stopped ? std::optional{std::move(read)}
                                                       : std::nullopt;
 }

@@ -39,6 +39,20 @@ struct client_report {
     friend bool operator==(const client_report&, const client_report&) = default;
 };
 
+/// One of the busiest clients of the sender. It has no prefix, because names may be protected.
+struct busy_client {
+    bytes address;
+    session_id session;
+    std::int64_t core_percent{};
+    std::int64_t operations_per_s{};
+
+    static void fields(auto& archive, auto& record) {
+        archive(record.address, record.session, record.core_percent, record.operations_per_s);
+    }
+
+    friend bool operator==(const busy_client&, const busy_client&) = default;
+};
+
 /// The ability of the sender to serve. Releases before 0.5.0 do not report it.
 struct fitness_report {
     replica::availability available = replica::availability::serving;
@@ -77,7 +91,8 @@ struct member_report {
     bool is_witness{};
     bytes etcd_member; ///< see `etcd::service::introduction`
     fitness_report fitness;
-    std::vector<server_id> heard; ///< the members whose reports reach the sender
+    std::vector<server_id> heard;     ///< the members whose reports reach the sender
+    std::vector<busy_client> busiest; ///< after all fields, and missing in a report of 0.5.0
 
     static void fields(auto& archive, auto& record) {
         auto role = static_cast<std::uint8_t>(record.role);

@@ -118,25 +118,6 @@ void add_quotas(prometheus::exposition& out, const std::vector<quota_facts>& quo
     family("quota_count_usage_per_namespace", &quota_facts::count_used);
     family("quota_bytes_limit_per_namespace", &quota_facts::bytes_limit);
     family("quota_bytes_usage_per_namespace", &quota_facts::bytes_used);
-
-    const auto own_family = [&](bytes_view name, bytes_view help, auto member) {
-        out.head(name, "gauge", help);
-        for (const quota_facts& each : quotas) {
-            const bytes_view tenant =
-                each.tenant.empty() ? default_tenant : bytes_view{each.tenant};
-            each.*member >= 0
-                ? out.sample(name, {{"tenant", tenant}, {"path", each.path}}, each.*member)
-                : void();
-        }
-    };
-    own_family("conclave_quota_znodes", "Znodes under a quota", &quota_facts::count_used);
-    own_family(
-        "conclave_quota_znodes_limit", "Limit of a quota for znodes", &quota_facts::count_limit
-    );
-    own_family("conclave_quota_bytes", "Bytes of data under a quota", &quota_facts::bytes_used);
-    own_family(
-        "conclave_quota_bytes_limit", "Limit of a quota for bytes", &quota_facts::bytes_limit
-    );
 }
 
 // ---- under names of our own, in base units ----

@@ -73,10 +73,34 @@ void add_tenant_metrics(prometheus::exposition& out, std::span<const tenants::us
     );
 }
 
-bytes metrics_for_tenant(server_view& view, replica::instant now) {
+void add_quota_metrics(
+    prometheus::exposition& out, const server_view& view, std::span<const quota_facts> visible
+) {
+    if (const auto fullest = view.fullest_quotas(); !fullest.empty()) {
+        constexpr bytes_view name = "conclave_quota_fullest_ratio";
+        out.head(name, "gauge", "Used share of the fullest znode quota of a tenant");
+        for (const auto& [tenant, share] : fullest) {
+            out.sample(name, {{"tenant", tenant}}, share);
+        }
+    }
+    const auto family = [&](bytes_view name, bytes_view help, auto member) {
+        visible.empty() ? void() : out.head(name, "gauge", help);
+        for (const quota_facts& each : visible) {
+            each.*member >= 0 ? out.sample(name, {{"path", each.path}}, each.*member) : void();
+        }
+    };
+    family("conclave_quota_znodes", "Znodes under a quota", &quota_facts::count_used);
+    family("conclave_quota_znodes_limit", "Limit of a quota for znodes", &quota_facts::count_limit);
+    family("conclave_quota_bytes", "Bytes of data under a quota", &quota_facts::bytes_used);
+    family("conclave_quota_bytes_limit", "Limit of a quota for bytes", &quota_facts::bytes_limit);
+}
+
+bytes metrics_for_tenant(server_view& view, const access::caller& by, replica::instant now) {
+    const measured_facts measured = view.measured_now(by, now);
     prometheus::exposition out;
     add_tenant_metrics(out, view.tenant_usage());
-    add_etcd_names(out, view.measured_now({}, now), view);
+    add_quota_metrics(out, view, measured.quotas);
+    add_etcd_names(out, measured, view);
     return out.take();
 }
 

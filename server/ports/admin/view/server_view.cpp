@@ -5,6 +5,7 @@
 #include <conclave/server_list.hpp>
 #include <conclave/text.hpp>
 
+#include <cmath>
 #include <ranges>
 #include <utility>
 
@@ -77,8 +78,43 @@ void server_view::set_audit(call_observer::audit_sink to) {
     }
 }
 
+namespace {
+
+/// Steps differ in their time, so the measured time is divided among them evenly.
+client_load load_of(const replica::load_share& client, const replica::load_report& in) {
+    using seconds = std::chrono::duration<double>;
+    const double period = std::max(1.0, seconds{in.period}.count());
+    const double busy_share = std::min(1.0, seconds{in.busy}.count() / period);
+    return {
+        client,
+        busy_share * static_cast<double>(client.steps) / static_cast<double>(in.steps),
+        static_cast<double>(client.operation_count) / period};
+}
+
+constexpr std::size_t client_count_max = 10;
+constexpr std::size_t quota_count_max = 10'000;
+
+/// The work for the writes of other servers belongs to their clients.
+std::vector<busy_client> busiest_clients(const replica::load_report& recent) {
+    std::vector<busy_client> found;
+    for (const replica::load_share& each : recent.shares) {
+        if (found.size() < client_count_max && !each.address.starts_with("server ")) {
+            const client_load load = load_of(each, recent);
+            found.push_back(
+                {each.address,
+                 each.session,
+                 std::llround(100 * load.time_share),
+                 std::llround(load.operation_rate)}
+            );
+        }
+    }
+    return found;
+}
+
+} // namespace
+
 void server_view::look_around(replica::instant now) {
-    shared_->watch.report(now);
+    shared_->watch.report(now, busiest_clients(replica_.recent_load(now)));
     if (const std::uint64_t count = replica_.tenants().deletion_count();
         std::exchange(shared_->deletion_count, count) != count) {
         std::erase_if(shared_->calls, [this](const auto& each) {
@@ -187,9 +223,7 @@ bytes place_for_quota(const tree::tree& nodes, const bytes& path) {
 
 } // namespace
 
-/// Steps differ in their time, so the measured time is divided among them evenly.
 load_facts server_view::load_now(const access::caller& by, replica::instant now) const {
-    constexpr std::size_t client_count_max = 10;
     constexpr std::size_t budget_count_max = 1000;
     using seconds = std::chrono::duration<double>;
     replica::load_report recent = tenant_ != nullptr
@@ -206,12 +240,8 @@ load_facts server_view::load_now(const access::caller& by, replica::instant now)
         } else if (bytes part = names.part_of(each.prefix); part != each.prefix) {
             each.prefix = part == "/" ? bytes{} : std::move(part);
         }
-        made.clients.push_back(
-            {each,
-             busy_share * static_cast<double>(each.steps) / static_cast<double>(recent.steps),
-             static_cast<double>(each.operation_count) / period,
-             each.is_etcd ? each.prefix : place_for_quota(zookeeper().nodes(), each.prefix)}
-        );
+        made.clients.emplace_back(load_of(each, recent)).limited_prefix =
+            each.is_etcd ? each.prefix : place_for_quota(zookeeper().nodes(), each.prefix);
     }
     const auto add_budgets = [&](bool is_etcd, const replica::prefix_budgets& from) {
         auto next = from.all().begin();
@@ -227,6 +257,20 @@ load_facts server_view::load_now(const access::caller& by, replica::instant now)
     };
     add_budgets(false, zookeeper().budgets());
     add_budgets(true, etcd().budgets());
+    for (const zab::member& member : replica_.members().stable.members) {
+        const member_contact* const contact = others().find(member.id);
+        if (contact != nullptr && contact->is_heard(now.monotonic)) {
+            for (const busy_client& each : contact->last.busiest) {
+                made.other_clients.push_back(
+                    {member.id,
+                     each.address,
+                     each.session,
+                     each.core_percent,
+                     each.operations_per_s}
+                );
+            }
+        }
+    }
     return made;
 }
 
@@ -278,12 +322,13 @@ network_facts server_view::network_now() const {
 }
 
 std::vector<quota_facts> server_view::quotas(const access::caller& by) const {
-    constexpr std::size_t count_max = 10'000;
+    constexpr std::size_t path_size_max = 1024;
     std::vector<quota_facts> found;
     const tree::tree& nodes = zookeeper().nodes();
     visible_names visible{*this, by};
-    for (const auto& [prefix, armed] : nodes.quotas().all() | std::views::take(count_max)) {
-        const std::optional<tree::quota_status> status = nodes.quota_of(prefix);
+    for (const auto& [prefix, armed] : nodes.quotas().all() | std::views::take(quota_count_max)) {
+        const std::optional<tree::quota_status> status =
+            prefix.size() <= path_size_max ? nodes.quota_of(prefix) : std::nullopt;
         if (!status || !visible.shows(prefix)) {
             continue;
         }
@@ -296,17 +341,29 @@ std::vector<quota_facts> server_view::quotas(const access::caller& by) const {
     return found;
 }
 
-/// The names in other tenants are for operators only.
-std::vector<quota_facts> server_view::quotas_of_tenants(const access::caller& by) const {
-    std::vector<quota_facts> found;
-    for (const auto& [name, listed] : replica_.tenants().listed().all()) {
-        if (by.is != access::role::operator_ ||
-            !replica_.tenants().find(name)->zookeeper().nodes().has_quotas()) {
-            continue;
+std::vector<std::pair<bytes, double>> server_view::fullest_quotas() const {
+    std::vector<std::pair<bytes, double>> found;
+    const auto add = [&](bytes_view name, const tree::tree& nodes) {
+        double fullest = -1;
+        for (const auto& [prefix, armed] :
+             nodes.quotas().all() | std::views::take(quota_count_max)) {
+            const quota_facts each =
+                nodes.quota_of(prefix).transform(facts_of_quota).value_or(quota_facts{});
+            for (const auto& [used, limit] :
+                 {std::pair{each.count_used, each.count_limit},
+                  std::pair{each.bytes_used, each.bytes_limit}}) {
+                fullest =
+                    limit > 0
+                        ? std::max(fullest, static_cast<double>(used) / static_cast<double>(limit))
+                        : fullest;
+            }
         }
-        for (quota_facts& each : of_tenant(name).value().quotas(by)) {
-            each.tenant = name;
-            found.push_back(std::move(each));
+        fullest >= 0 ? void(found.emplace_back(name, fullest)) : void();
+    };
+    add(tenant_ != nullptr ? tenant() : default_tenant, zookeeper().nodes());
+    if (tenant_ == nullptr) {
+        for (const auto& [name, listed] : replica_.tenants().listed().all()) {
+            add(name, replica_.tenants().find(name)->zookeeper().nodes());
         }
     }
     return found;

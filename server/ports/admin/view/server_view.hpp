@@ -140,9 +140,11 @@ public:
     [[nodiscard]] key_facts keys_now() const;
     [[nodiscard]] load_facts load_now(const access::caller& by, replica::instant now) const;
 
-    /// The first 10,000.
+    /// The first 10,000, without those of paths above 1 KiB.
     [[nodiscard]] std::vector<quota_facts> quotas(const access::caller& by) const;
-    [[nodiscard]] std::vector<quota_facts> quotas_of_tenants(const access::caller& by) const;
+
+    /// The used share of the fullest quota of each tenant that has one, as in `tenant_usage`.
+    [[nodiscard]] std::vector<std::pair<bytes, double>> fullest_quotas() const;
 
     [[nodiscard]] connection_facts facts_of(const zookeeper::connection& which) const;
 

@@ -104,14 +104,17 @@ std::string read_backup(
 
 /// @return the exit code
 int read_imported(
-    const std::vector<std::string>& files,
+    const load_sources& from,
     bool has_nodes,
     const fs::path& at,
     maintenance::tenant_copy& into,
     source_facts& facts
 ) {
+    const std::vector<std::string>& files = has_nodes ? from.of_zookeeper : from.of_etcd;
     const std::string log = files.size() > 1 ? files.back() : "";
-    if (const int code = import_source({files.front(), log, {at.string(), {}}}); code != 0) {
+    if (const int code =
+            import_source({files.front(), log, {at.string(), {}}, from.is_snapshot_only});
+        code != 0) {
         return code;
     }
     const progress_display display;
@@ -170,8 +173,7 @@ result<source_facts, int> read_sources(
     }
     for (const auto* const files : {&from.of_zookeeper, &from.of_etcd}) {
         const bool has_nodes = files == &from.of_zookeeper;
-        if (const int code =
-                files->empty() ? 0 : read_imported(*files, has_nodes, at, into, facts)) {
+        if (const int code = files->empty() ? 0 : read_imported(from, has_nodes, at, into, facts)) {
             return unexpected{code};
         }
         fs::remove_all(at);

@@ -13,6 +13,7 @@ struct load_sources {
     std::vector<std::string> of_zookeeper; ///< its data, and perhaps its log
     std::vector<std::string> of_etcd;      ///< the same
 
+    bool is_snapshot_only = false;
     maintenance::backup_target target;
     std::string tenant_in_backup; ///< empty: the one of the same name
 

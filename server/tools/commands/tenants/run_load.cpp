@@ -15,6 +15,8 @@
 
 #include <fmt/format.h>
 
+#include <thread>
+
 namespace conclave {
 
 namespace {
@@ -26,18 +28,29 @@ struct load_order {
     bool is_dry_run = false;
 };
 
-/// Goes beyond all revisions that clients may have seen, also those that the old tenant still makes
-/// during the load. The earlier ones count as compacted, so that watchers list again.
-void skip_revisions(maintenance::tenant_copy& of, std::int64_t of_old_tenant) {
+/// Returns a revision above all that clients may have seen, also those that the old tenant still
+/// makes during the load. It stays with the clock if it can, so that a later restore exceeds it.
+std::int64_t revision_after(std::int64_t seen) {
     using namespace std::chrono;
-    constexpr std::int64_t margin = 1'000'000'000;
-    const epoch now = zab::epoch_at(system_clock::now().time_since_epoch() / 1ms);
+    constexpr std::int64_t per_ms = kv::revisions_per_epoch / 1000;
+    constexpr std::int64_t margin = 2 * entries::tenant_load::revision_margin;
+    const std::int64_t now_ms = system_clock::now().time_since_epoch() / 1ms;
+    const epoch now = zab::epoch_at(now_ms);
+    const std::int64_t of_clock = now.value * kv::revisions_per_epoch + now_ms % 1000 * per_ms;
+    if (seen > of_clock) {
+        return seen + kv::revisions_to_skip(seen, now);
+    }
+    std::this_thread::sleep_for(milliseconds{(seen + margin - of_clock) / per_ms});
+    return std::max(of_clock, seen + margin);
+}
+
+/// The earlier revisions count as compacted, so that watchers list again.
+void skip_revisions(maintenance::tenant_copy& of, std::int64_t of_old_tenant) {
     maintenance::progress::current().begin("compacting the history");
     migration::key_copy keys{of.rows(), [&of] {
                                  of.save_if_large();
                              }};
-    const std::int64_t seen = std::max(keys.state().revision(), of_old_tenant) + margin;
-    keys.compact(seen + kv::revisions_to_skip(seen, now));
+    keys.compact(revision_after(std::max(keys.state().revision(), of_old_tenant)));
     keys.state().save();
 }
 
@@ -82,6 +95,12 @@ int load(const load_order& order, load_transfer& to) {
     if (!source) {
         return source.error();
     }
+    if (source->seen.in_epoch() > entries::tenant_load::epoch_max) {
+        return failure(fmt::format(
+            "the zxid {} of the source leaves too few epochs for a tenant: use conclaved import",
+            to_string(source->seen)
+        ));
+    }
     const bool is_own_backup = std::ranges::contains(old.own_backups, source->cluster);
     if (is_own_backup && !source->names_tenant) {
         return failure(fmt::format(
@@ -92,7 +111,7 @@ int load(const load_order& order, load_transfer& to) {
     }
     const bool rewinds = old.has_data || source->is_old || is_own_backup;
     entries::tenant_load facts = settle(copy, *source, old, rewinds);
-    facts.replaces_data = old.has_data;
+    facts.replaces_data = order.replaces;
     if (facts.size > old.size_max) {
         return failure(fmt::format(
             "the data has {1} bytes, and the tenant {0} may have {2}: raise that with conclave "
@@ -146,7 +165,9 @@ int run_load(int count, char** values) {
         )
         ->required()
         ->option_text("SOURCE...");
-    command.add_flag("--replace", order.replaces, "Replace the data that the tenant has");
+    command.add_flag(
+        "--replace", order.replaces, "Replace all znodes and keys that the tenant has"
+    );
     command.add_flag(
         "--dry-run", order.is_dry_run, "Read and verify the sources, and change nothing"
     );
@@ -156,6 +177,11 @@ int run_load(int count, char** values) {
         "TENANT",
         order.from.tenant_in_backup,
         "The tenant in the backup. Default: the one of the same name"
+    );
+    command.add_flag(
+        "--snapshot-only",
+        order.from.is_snapshot_only,
+        "Read the newest snapshot of ZooKeeper or etcd without its log. Later changes are lost"
     );
     target.add_options(command);
     admin.add_options(command);
