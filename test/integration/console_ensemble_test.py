@@ -6,6 +6,7 @@ chromium and chromedriver (scripts/install-dependencies.sh browser).
 """
 
 import os
+import re
 import sys
 
 import console_pages
@@ -112,6 +113,8 @@ class LostServers(WithConsoles):
         self.await_health("no leader for")
         self.await_health(f"servers {first} and {second} are down")
         self.page.await_text("does not reach a quorum")
+        states = "return [...document.querySelector('#view tbody').rows].map(each => each.cells[3].innerText)"
+        await_that(lambda: self.page.run(states).count("down") == 2, "both are shown as down")
         self.keep("ensemble-no-quorum")
         self.assertTrue(self.page.run("return document.title").startswith("\u2716 no leader"))
 
@@ -129,6 +132,29 @@ class WholeEnsemble(WithConsoles):
         self.page.click("#members a")
         same = self.url(other) + "#/locks"
         await_that(lambda: self.page.run("return location.href") == same, "the other console shows the same view")
+
+    def test_a_follower_names_the_busiest_client_of_another_server_and_ends_its_session(self):
+        here, there = self.followers
+        session = self.session(there)
+        session.must("create", path="/busy")
+        address = f"127.0.0.1:{session.socket.getsockname()[1]}"
+        self.open(here, "traffic")
+
+        def is_named():
+            for _ in range(20):
+                session.must("setData", path="/busy")
+            return re.match(rf"{address}\s+{self.id_of(there)}\s+0x\w+\s+[1-9]", self.page.text("#view tbody") or "")
+        for view in ("traffic", "slow", "sessions"):
+            self.page.run("location.hash = '#/' + arguments[0]", view)
+            await_that(lambda: is_named() or view != "traffic" and "busiest clients of the cluster" in self.page.text(), "it is named")
+        self.page.click("#sign-in")
+        self.page.type("#token", console_pages.TOKEN)
+        self.page.click("#sign-in-dialog button.primary")
+        self.page.await_text("Signed in", "#sign-in")
+        self.page.click("button.mono", f"{session.session_id:#x}")
+        self.page.click("button", "End session")
+        self.page.click("dialog button.danger")
+        session.await_close()
 
     def test_a_follower_shows_where_all_clients_are(self):
         here, there = self.followers

@@ -6,15 +6,16 @@ Screenshots and exit code 77 are as in console_test.py.
 
 import os
 import sys
+from pathlib import Path
 
 from admin_keys import WithKeys
 from console_pages import SCREENSHOTS, complaints_of
 from harness import testbed
 from harness.system import browser
-from harness.testbed import LOOPBACK
+from harness.testbed import LOOPBACK, await_that
 
 
-class Console(WithKeys):
+class WithPage(WithKeys):
 
     def setUp(self):
         super().setUp()
@@ -39,6 +40,32 @@ class Console(WithKeys):
     def keep(self, name):
         if SCREENSHOTS:
             self.page.screenshot(os.path.join(SCREENSHOTS, f"etcd-{name}.png"))
+
+
+class Changes(WithPage):
+
+    settings = {"admin.enableWrites": "true"}
+
+    def test_an_old_binary_value_is_downloaded_and_restored(self):
+        old = self.keys.put(b"/blob", b"\xff\0old")
+        self.keys.put(b"/blob", b"new")
+        self.page.download_to(self.scratch)
+        self.page.click("#sign-in")
+        self.page.type("#token", self.token)
+        self.page.click("#sign-in-dialog button.primary")
+        self.page.await_text("Signed in", "#sign-in")
+        self.show("keys//blob", "History")
+        self.page.click("td button", str(old))
+        self.page.await_text("Restore")
+        self.page.click("button", "Download")
+        saved = Path(self.scratch, f"blob.{old}")
+        await_that(lambda: saved.exists() and saved.read_bytes() == b"\xff\0old", "the value is saved")
+        self.page.click("button", "Restore")
+        self.page.click("dialog button.danger")
+        await_that(lambda: self.keys.values()[b"/blob"] == b"\xff\0old", "the value is back")
+
+
+class Console(WithPage):
 
     def test_every_view_fits_the_window(self):
         views = {"keys//app/config": "Changes in revision 4", "leases": "694d77aa9e38260f", "watchers": "/app/ as a prefix",
@@ -78,6 +105,28 @@ class Console(WithKeys):
             page.await_text(key.split("/")[-1], ".item[aria-selected=true]")
         page.click(".item", "more ...")
         page.await_text("key-199", ".tree")
+
+    def test_a_prefix_lists_its_keys_and_stays_in_the_search(self):
+        self.show("keys//many/key-14", "Keys that begin with /many/key-14")
+        self.page.await_text("/many/key-149")
+        self.assertEqual(self.page.run("return document.querySelectorAll('.item[tabindex=\"0\"], .item:not([tabindex])').length"), 1)
+        self.page.click("button", "Search")
+        self.assertEqual(self.page.run("return document.querySelector('dialog [aria-label=Prefix]').value"), "/many/key-14")
+
+    def test_prefixes_are_sorted_by_their_size_and_their_history(self):
+        self.show("keys//", "many/")
+        self.page.click("button", "Sizes")
+        self.page.await_text("of history", "dialog.wide")
+        self.assertTrue(self.page.text("dialog.wide tbody").startswith("/many/"))
+        self.page.click("dialog .sorter", "History")
+        self.assertTrue(self.page.text("dialog.wide tbody").startswith("/app/"))
+
+    def test_the_diagnosis_finds_a_lock_by_its_name(self):
+        self.contend(b"deploy", 0x77, b"host-7")
+        self.show("why", "Who holds")
+        self.page.type("#path", "deploy")
+        self.page.press("Enter")
+        self.page.await_text("holds it")
 
     def test_a_lock_leads_to_its_lease_and_its_key(self):
         self.show("locks", "host-1")

@@ -98,12 +98,50 @@ class Views(WithConsole):
             "why": "slowest disk is that of server 1", "ensemble": "What this server knows",
             "configuration": "admin.tokenFile"}[view])
 
+    def test_a_path_needs_no_leading_slash(self):
+        for view, path, text in ("tree", "app/config", "db-1"), ("locks", "locks/db", "holds it"), ("why", "locks/db", "holds it"):
+            self.browser.run("location.hash = '#/' + arguments[0]", view)
+            self.browser.await_text({"tree": "many", "locks": "Locks and elections", "why": "Who holds"}[view])
+            self.browser.type("#path", path)
+            self.browser.press("Enter")
+            self.browser.await_text(text)
+
+    def test_a_refresh_keeps_rows_sections_and_focus(self):
+        page = self.browser
+        page.run("location.hash = '#/tree/many/node-0000'")
+        page.click("button", "more ...")
+        page.await_text("node-0199")
+        self.client.must("create", path="/many/a-new")
+        page.await_text("a-new")
+        self.assertIn("node-0198", page.text())
+
+        self.go("sessions")
+        page.click("summary")
+        page.run("(window.before = document.querySelector('summary')).focus()")
+        await_that(lambda: not page.run("return before.isConnected"), "the table is drawn again")
+        self.assertEqual(page.run("return [document.querySelector('details').open, document.activeElement.tagName]"), [True, "SUMMARY"])
+
+    def test_the_page_says_why_it_cannot_edit(self):
+        self.sign_in()
+        self.go("tree")
+        self.browser.await_text("admin.enableWrites")
+
+    def test_subtrees_are_sorted_by_size(self):
+        page = self.browser
+        self.go("tree")
+        page.click("button", "Sizes")
+        page.await_text("In all", "dialog.wide")
+        self.assertRegex(page.text("dialog.wide tbody"), r"^/many\s+251\s+34.1 KiB\n")
+        page.click("dialog .sorter", "Count")
+        self.assertRegex(page.text("dialog.wide tbody"), r"^/many.*\n/zookeeper")
+        self.keep("sizes")
+
     def test_tenants_are_listed_with_their_usage(self):
         self.sign_in()
         self.browser.run("ask('/v1/tenants/red', {method: 'POST', body: JSON.stringify({bytes: 3 << 20})})")
         self.go("tenants")
         self.browser.await_text("of 3 MiB")
-        self.assertRegex(self.browser.text("#view tbody"), r"default .*\nred .* 0 of 10,000")
+        self.assertRegex(self.browser.text("#view tbody"), r"default\t.*\nred\t.*\t0 of 10,000")
         self.browser.set_size(390, 844)
         self.assert_fits("tenants", 390)
         self.keep("tenants")
@@ -374,7 +412,8 @@ class Views(WithConsole):
 
     def test_a_token_that_is_no_longer_right_signs_out(self):
         page = self.browser
-        page.run("sessionStorage.setItem('authorization', 'Bearer of-yesterday'); location.reload()")
+        # The old page must not get the chance to try the token, and to discard it.
+        page.run("addEventListener('pagehide', () => sessionStorage.setItem('authorization', 'Bearer of-yesterday')); location.reload()")
         page.await_text("You are signed out", "#note")
         page.await_text("0x", ".cards")
         self.assertFalse(page.run("return document.querySelector('#sign-in-dialog').open"))
@@ -510,7 +549,7 @@ class Changes(WithConsole):
             self.client.must("multi", ops=[("delete", {"path": "/app/replaced"}),
                                            ("create", {"path": "/app/replaced", "data": theirs.encode()})])
             page.click(f"dialog button.{confirmation}")
-            page.await_text("or was replaced", "body")
+            page.await_text("replaced this node" if action == "Edit" else "or was replaced", "body")
             self.assertEqual(self.client.must("getData", path="/app/replaced")["data"], theirs.encode())
             page.run("location.reload()")
             page.await_text(theirs, "#data")
@@ -533,6 +572,36 @@ class Changes(WithConsole):
         self.browser.await_text("first delete its children")
         self.assertEqual(self.browser.run("return document.querySelectorAll('button.danger').length"), 0)
 
+    def test_going_back_keeps_unsaved_text(self):
+        page = self.browser
+        self.sign_in()
+        page.run("location.hash = '#/tree/app/config'")
+        page.click("button", "Edit")
+        page.type("dialog textarea", "{}")
+        page.run("history.back()")
+        page.await_text("Your text is not saved", "dialog.wide")
+        self.assertEqual(page.run("return [location.hash, document.querySelector('textarea').value]"), ["#/tree/app/config", "{}"])
+
+    def test_a_name_with_dots_and_a_slash_creates_no_sibling(self):
+        page = self.browser
+        self.sign_in()
+        page.run("location.hash = '#/tree/app'")
+        page.click("button", "Create child")
+        page.type("dialog input[name=name]", "../sib")
+        page.click("dialog button.primary")
+        page.await_text("cannot contain a slash", "dialog.wide")
+        self.assertNotIn("sib", self.client.must("getChildren", path="/")["children"])
+
+    def test_the_editor_of_a_long_path_fits_a_phone(self):
+        page, path = self.browser, "/app/" + "n" * 80
+        self.client.must("create", path=path, data=b"x")
+        self.sign_in()
+        page.set_size(390, 844)
+        page.run("location.hash = '#/tree' + arguments[0]", path)
+        page.click("button", "Edit")
+        self.keep("editor-390")
+        self.assertLessEqual(page.run("return document.querySelector('dialog.wide .primary').getBoundingClientRect().right"), 390)
+
     def test_a_dialog_closes_with_its_view(self):
         page = self.browser
         self.sign_in()
@@ -548,7 +617,7 @@ class Changes(WithConsole):
         page.click("button", "Edit")
         self.client.must("setData", path="/app/config", data=b"newer")
         page.click("dialog button.primary")
-        page.await_text("another one", "dialog.wide")
+        page.await_text("Somebody has changed or replaced this node", "dialog.wide")
         self.assertEqual(self.client.must("getData", path="/app/config")["data"], b"newer")
 
     def test_a_session_is_ended_after_asking(self):
