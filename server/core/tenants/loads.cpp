@@ -29,9 +29,10 @@ outcome load_supervisor::judge_publication(const tenant_load& step) const {
     }
     const kv::state& keys = old->etcd().keys();
     if (step.replaces_data) {
-        const bool goes_back =
-            keys.revision() > 1 && step.revision <= keys.revision() + tenant_load::revision_margin;
-        return goes_back ? outcome::changed : outcome::done;
+        // Watchers of the old keys must not continue in the new history.
+        const bool skips =
+            step.rewinds && step.revision > keys.revision() + tenant_load::revision_margin;
+        return keys.revision() > 1 && !skips ? outcome::changed : outcome::done;
     }
     if (old->has_client_data()) {
         return outcome::has_data;
