@@ -143,10 +143,12 @@ class WholeEnsemble(WithConsoles):
         def is_named():
             for _ in range(20):
                 session.must("setData", path="/busy")
-            return re.match(rf"{address}\s+{self.id_of(there)}\s+0x\w+\s+[1-9]", self.page.text("#view tbody") or "")
+            first_row = rf"busiest clients of the cluster\n.*\n{address}\s+{self.id_of(there)}\s+0x\w+\s+[1-9]"
+            return re.search(first_row, self.page.text())
         for view in ("traffic", "slow", "sessions"):
             self.page.run("location.hash = '#/' + arguments[0]", view)
-            await_that(lambda: is_named() or view != "traffic" and "busiest clients of the cluster" in self.page.text(), "it is named")
+            self.page.await_text({"traffic": "The busiest parts", "slow": "Which clients use", "sessions": "Ended lately"}[view])
+            await_that(is_named, f"{view} names it first")
         self.page.click("#sign-in")
         self.page.type("#token", console_pages.TOKEN)
         self.page.click("#sign-in-dialog button.primary")

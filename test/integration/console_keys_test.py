@@ -46,14 +46,27 @@ class Changes(WithPage):
 
     settings = {"admin.enableWrites": "true"}
 
-    def test_an_old_binary_value_is_downloaded_and_restored(self):
-        old = self.keys.put(b"/blob", b"\xff\0old")
-        self.keys.put(b"/blob", b"new")
-        self.page.download_to(self.scratch)
+    def setUp(self):
+        super().setUp()
         self.page.click("#sign-in")
         self.page.type("#token", self.token)
         self.page.click("#sign-in-dialog button.primary")
         self.page.await_text("Signed in", "#sign-in")
+
+    def test_a_released_lock_is_not_restored(self):
+        self.keys.call("lease/grant", ID=7, TTL=600)
+        held = self.keys.put(b"/lock", b"host-1", lease=7)
+        self.keys.call("lease/revoke", ID=7)
+        self.show("keys//lock", "Deleted at revision")
+        self.page.click("td button", str(held))
+        self.page.click("button", "Restore")
+        self.page.await_text("belonged to a lease", "#note")
+        self.assertNotIn(b"/lock", self.keys.values())
+
+    def test_an_old_binary_value_is_downloaded_and_restored(self):
+        old = self.keys.put(b"/blob", b"\xff\0old")
+        self.keys.put(b"/blob", b"new")
+        self.page.download_to(self.scratch)
         self.show("keys//blob", "History")
         self.page.click("td button", str(old))
         self.page.await_text("Restore")

@@ -14,6 +14,7 @@ import shells
 from backups import conclaved
 from console_pages import SCREENSHOTS, TOKEN, VIEWS, complaints_of
 from harness import testbed
+from harness.certificates import Authority
 from harness.system import browser
 from harness.testbed import LOOPBACK, TestCase, await_that, free_port
 
@@ -21,6 +22,7 @@ from harness.testbed import LOOPBACK, TestCase, await_that, free_port
 class WithConsole(TestCase):
 
     settings = {}
+    scheme = "http"
 
     def setUp(self):
         super().setUp()
@@ -32,7 +34,7 @@ class WithConsole(TestCase):
                                  "slowRequestThresholdMs": 1, **self.settings}).start()
         self.browser = browser.shared()
         self.fill()
-        self.browser.open(f"http://{LOOPBACK}:{self.port}/")
+        self.browser.open(f"{self.scheme}://{LOOPBACK}:{self.port}/")
 
     def fill(self):
         """What there is to see."""
@@ -628,6 +630,26 @@ class Changes(WithConsole):
         page.click("button", "End session")
         page.click("dialog button.danger")
         self.other.await_close()
+
+
+class OverHttps(WithConsole):
+
+    scheme = "https"
+
+    def node(self, settings):
+        own = Authority(os.path.join(self.scratch, "keys")).issue("own")
+        return super().node({**settings, "admin.forceHttps": "true", "admin.enableWrites": "true",
+                             "ssl.quorum.keyStore.location": own + ".pem"})
+
+    def test_an_operator_edits_a_node(self):
+        page = self.browser
+        self.sign_in()
+        page.run("location.hash = '#/tree/app/features'")
+        page.click("button", "Edit")
+        page.type("dialog textarea", "beta=on")
+        page.click("dialog button.primary")
+        page.await_text("Saved.", "#note")
+        self.assertEqual(self.client.must("getData", path="/app/features")["data"], b"beta=on")
 
 
 if __name__ == "__main__":

@@ -135,6 +135,20 @@ class Isolation(WithTenants):
             self.assertEqual(self.ask("GET", f"{target}?tenant=red")[0], 403)
         self.assertEqual(self.ask("GET", "/v1/sessions?tenant=green")[0], 404)
 
+    def test_only_an_operator_sees_the_busy_clients_of_a_tenant(self):
+        self.serve(3)
+        self.shell("tenant", "create", "red")
+        session, _ = self.fill("red", self.ensemble.leader())
+
+        def busy_tenants(node, **options):
+            for _ in range(50):
+                session.must("setData", path="/same")
+            told = json.loads(tenants.ask(node.settings, "GET", "/v1/why/slow", **options)[1])
+            return {each["tenant"] for each in told["core"]["other_clients"]}
+        for node in self.nodes:
+            await_that(lambda node=node: "red" in busy_tenants(node), "the tenant's client is named")
+            self.assertNotIn("red", busy_tenants(node, is_operator=False))
+
     def test_secrets_and_the_root_of_a_tenant_hold_only_there(self):
         self.serve(3, reconfigEnabled="true", skipACL="yes")
         for name in ("red", "blue"):

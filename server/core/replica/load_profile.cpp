@@ -35,8 +35,16 @@ void add_share(load_share& to, const load_share& more) {
         to.prefix.resize(has_no_components ? common.size() : up_to_last_slash(common).size());
     }
     to.is_etcd = more.is_etcd;
-    to.address = more.address;
-    to.session = more.session;
+    // Boyer and Moore's majority vote needs no counter for each connection.
+    if (to.address == more.address) {
+        to.lead += more.lead;
+    } else if (to.lead > more.lead) {
+        to.lead -= more.lead;
+    } else {
+        to.lead = more.lead - to.lead;
+        to.address = more.address;
+    }
+    to.session = to.address == more.address ? more.session : to.session;
     to.steps += more.steps;
     to.write_steps += more.write_steps;
     to.operation_count += more.operation_count;
@@ -69,7 +77,7 @@ std::size_t load_profile::take_intervals() {
 
 void load_profile::add(const load_source& from, std::uint64_t operation_count, time_point now) {
     load_share sample{from.is_etcd, bytes{from.address}, from.session, prefix_of(from)};
-    sample.steps = take_intervals();
+    sample.steps = sample.lead = take_intervals();
     sample.write_steps = from.is_write ? sample.steps : 0;
     sample.operation_count = operation_count;
 

@@ -23,12 +23,13 @@ struct load_source {
 /// One client's share of the recent work, with one kind of request below one top-level prefix.
 struct load_share {
     bool is_etcd = false;
-    bytes address; ///< of the connection that was seen last; all of one host count together
+    bytes address; ///< of the host's connection that has most of these steps, if one has
     session_id session;
     bytes prefix; ///< the longest one that its paths or keys have in common; may be empty
     std::uint64_t steps = 0;
     std::uint64_t write_steps = 0;
     std::uint64_t operation_count = 0;
+    std::uint64_t lead = 0; ///< of `address` over the other connections, in steps
 };
 
 struct load_report {

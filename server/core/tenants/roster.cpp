@@ -2,6 +2,9 @@
 
 namespace conclave::tenants {
 
+/// The longest sleep of a tenant that is in use.
+constexpr std::chrono::milliseconds review_interval{1000};
+
 tenant& roster::add(std::unique_ptr<tenant> added) {
     const tenant_id id = added->id();
     entry& placed = entries_[id] = {std::move(added), now_};
@@ -56,6 +59,17 @@ std::vector<tenant_id> roster::wake_due() {
     return due;
 }
 
+std::vector<const tenant*> roster::due_soon() const {
+    std::vector<const tenant*> found;
+    for (const auto& [deadline, id] : deadlines_) {
+        if (deadline > now_ + review_interval) {
+            break;
+        }
+        found.push_back(find(id));
+    }
+    return found;
+}
+
 void roster::end_batch() {
     if (empty()) {
         return;
@@ -107,7 +121,7 @@ void roster::set_deadline(entry& of, time_point next) {
 time_point roster::deadline_of(const tenant& which) const {
     using namespace std::chrono_literals;
     const bool is_healthy = condition_.available == replica::availability::serving;
-    time_point next = now_ + (!which.is_in_use() ? 60'000ms : is_healthy ? 1000ms : 100ms);
+    time_point next = now_ + (!which.is_in_use() ? 60'000ms : is_healthy ? review_interval : 100ms);
     next = std::min(next, which.host().turns().next_deadline(now_).value_or(next));
     for (const replica::service* each : which.services()) {
         next = each->next_deadline(next);

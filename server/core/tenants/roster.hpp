@@ -37,6 +37,9 @@ public:
 
     [[nodiscard]] const std::vector<tenant*>& awake() const { return awake_; }
 
+    /// All tenants that are in use, and only few of the idle ones.
+    [[nodiscard]] std::vector<const tenant*> due_soon() const;
+
     /// A client of the tenant, which may be `default`, has been served.
     void note_use(tenant_id by);
 

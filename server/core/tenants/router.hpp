@@ -57,6 +57,8 @@ public:
 
     [[nodiscard]] bool exists(tenant_id which) const { return roster_.find(which) != nullptr; }
 
+    [[nodiscard]] std::vector<const tenant*> due_soon() const { return roster_.due_soon(); }
+
     /// Rises with each deletion.
     [[nodiscard]] std::uint64_t deletion_count() const {
         return directory_.newest().value - directory_.all().size() - directory_.loads().size();

@@ -54,7 +54,7 @@ class Browser:
         arguments = ["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--hide-scrollbars",
                      "--no-first-run", "--disable-extensions", "--disable-background-networking", "--password-store=basic",
                      f"--window-size={width},{height}", f"--user-data-dir={os.path.join(directory, 'profile')}"]
-        capabilities = {"browserName": "chrome", "goog:loggingPrefs": {"browser": "ALL"},
+        capabilities = {"browserName": "chrome", "goog:loggingPrefs": {"browser": "ALL"}, "acceptInsecureCerts": True,
                         "goog:chromeOptions": {"binary": shutil.which("chromium"), "args": arguments}}
         answer = self.ask("POST", "/session", {"capabilities": {"alwaysMatch": capabilities}})
         self.session = answer["sessionId"]

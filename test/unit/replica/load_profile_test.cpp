@@ -39,6 +39,17 @@ TEST_CASE("load profile: shares follow the steps and not the requests", "[profil
     CHECK(profile.report(now + std::chrono::seconds{11}).shares.empty());
 }
 
+TEST_CASE("load profile: a host is named by its busiest connection", "[profile]") {
+    const time_point now = std::chrono::hours{1};
+    load_profile profile;
+    note_load(profile, {false, "10.0.0.1:1", session_id{1}, "/app"}, 10'000, now);
+    note_load(profile, {false, "10.0.0.1:2", session_id{2}, "/app"}, 100'000, now);
+    note_load(profile, {false, "10.0.0.1:1", session_id{1}, "/app"}, 10'000, now);
+    const load_share only = profile.report(now).shares.at(0);
+    CHECK(only.address == "10.0.0.1:2");
+    CHECK(only.session == session_id{2});
+}
+
 TEST_CASE("load profile: long reads count apart from a host's other requests", "[profile]") {
     const time_point now = std::chrono::hours{1};
     load_profile profile;

@@ -47,6 +47,7 @@ json client_json(const client_load& client) {
 json distant_json(const distant_client& client) {
     return {
         {"server_id", client.server.value},
+        {"tenant", client.tenant.empty() ? json(nullptr) : json(client.tenant)},
         {"address", client.address},
         {"session_id",
          client.session == session_id{} ? json(nullptr) : json(hex(client.session.value))},

@@ -40,6 +40,44 @@ void refuse(const routed_request& asked, const outcome& told, bytes_view otherwi
 
 // ---- sessions ----
 
+void note_end(const route_context& context, const routed_request& asked, bool is_done) {
+    note(context.audit, asked.asked(), asked.by.who, "endSession", asked.tail.substr(1), is_done);
+}
+
+/// Answers once the session is gone here, because the leader may fail or refuse to close it.
+void await_end(
+    const route_context& context, const routed_request& asked, session_id id, int polls_left = 700
+) {
+    context.core.command(
+        [id](server_view& view, replica::instant) {
+            return view.zookeeper().sessions().find(id) == nullptr;
+        },
+        [&context, asked, id, polls_left](bool is_gone) {
+            if (!is_gone && polls_left > 0) {
+                return context.call_after(
+                    std::chrono::milliseconds{10},
+                    [&context, asked, id, polls_left] {
+                        await_end(context, asked, id, polls_left - 1);
+                    }
+                );
+            }
+            note_end(context, asked, is_gone);
+            if (!is_gone) {
+                return asked.exchange->respond(problem(
+                    503,
+                    "the leader has not closed the session in time, and may still do so: see "
+                    "/readyz, and try again"
+                ));
+            }
+            log(log_level::info,
+                "session ended id={} by={}",
+                asked.tail.substr(1),
+                asked.asked().peer_ip);
+            asked.exchange->respond({204, "", "", {}});
+        }
+    );
+}
+
 void end_session(const route_context& context, const routed_request& asked) {
     const std::optional<session_id> id = session_id_of(asked);
     if (!id) {
@@ -51,31 +89,20 @@ void end_session(const route_context& context, const routed_request& asked) {
             const bool exists = view.zookeeper().sessions().find(id) != nullptr;
             return outcome{view.end_session(id, now), exists, known.self, known.leader};
         },
-        [asked, &context](const outcome& told) {
-            note(
-                context.audit,
-                asked.asked(),
-                asked.by.who,
-                "endSession",
-                asked.tail.substr(1),
-                told.is_done
-            );
+        [asked, &context, id = *id](const outcome& told) {
+            if (told.is_done) {
+                return await_end(context, asked, id);
+            }
+            note_end(context, asked, false);
             if (!told.is_known) {
                 return asked.exchange->respond(problem(404, "no such session; it may have expired")
                 );
             }
-            if (!told.is_done) {
-                return refuse(
-                    asked,
-                    told,
-                    "the session is being closed already, or writes are refused (see /readyz)"
-                );
-            }
-            log(log_level::info,
-                "session ended id={} by={}",
-                asked.tail.substr(1),
-                asked.asked().peer_ip);
-            asked.exchange->respond({204, "", "", {}});
+            refuse(
+                asked,
+                told,
+                "the session is being closed already, or writes are refused (see /readyz)"
+            );
         }
     );
 }

@@ -98,8 +98,10 @@ const downloadValue = (id, change) => saveFile(keyName(id).split('/').at(-1) + '
 /** Writes an old value as a new revision, unless the key changes while the user is asked. */
 async function restoreValue(id, change) {
   const [newest] = (await get('/v1/key-history?limit=1&key=' + id)).changes;
-  const detail = 'Its value becomes that of revision ' + change.mod_revision + ' again. ' +
-    (newest.value ? 'The current value stays in the history.' : 'The key is created without a lease.');
+  if (change.lease_id && change.lease_id !== newest.lease_id) {
+    return notify('This value belonged to a lease. Without that lease, it could be a lock that never ends, so it is not restored.', true);
+  }
+  const detail = 'Its value becomes that of revision ' + change.mod_revision + ' again.' + (newest.value ? ' The current value stays in the history.' : '');
   if (await confirmed('Restore ' + keyName(id) + '?', detail, 'Restore')) {
     await attempt(() => writeKey('PUT', id, newest.value ? newest.mod_revision : 0, bytesOf(change.value)), 'Restored.');
   }

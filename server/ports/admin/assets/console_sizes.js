@@ -20,7 +20,7 @@ function showSizes(title, query, link, hasHistory) {
     const told = await ask('/v1/sizes?limit=200&' + query, {signal});
     largest = told.largest;
     draw();
-    return 'In all: ' + count.format(told.total.count) + ', ' + size(told.total.live_bytes) +
+    return 'In all, ' + count.format(told.total.count) + (hasHistory ? ' keys' : ' nodes') + ' have ' + size(told.total.live_bytes) +
       (hasHistory ? ', and ' + size(told.total.history_bytes) + ' of history.' : '.') + (told.has_hidden ? ' ACLs hide some subtrees from you.' : '');
   });
 }

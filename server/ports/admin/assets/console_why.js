@@ -42,10 +42,15 @@ function busiestClients(core) {
   if (!(pulse.known?.members.length > 1)) return '';
   // The work for the writes of other servers appears under their names.
   const own = core.clients.filter(each => !each.address.startsWith('server ')).map(each => ({...each, server_id: pulse.known.server_id}));
-  const all = [...own, ...core.other_clients].sort((left, right) => right.operations_per_s - left.operations_per_s).slice(0, 10);
-  return panel('The busiest clients of the cluster', table(['Client', 'Server', ...ofZooKeeper('Session'), 'Operations', 'Core of that server'],
-    all.map(each => [mono(each.address), serverOf(each), ...ofZooKeeper(mono(each.session_id)), [count.format(each.operations_per_s) + ' /s', 'number'],
-      [each.core_percent + ' %', 'number']]), 'No client is busy.'));
+  const clients = Map.groupBy([...own, ...core.other_clients], each => each.server_id + ' ' + each.address);
+  const sum = (parts, field) => parts.reduce((total, each) => total + each[field], 0);
+  const all = [...clients.values()].map(parts => ({...parts[0], rate: sum(parts, 'operations_per_s'), percent: sum(parts, 'core_percent')}))
+    .sort((left, right) => right.rate - left.rate).slice(0, 10);
+  const ofTenants = cell => all.some(each => each.tenant) ? [cell] : [];
+  return panel('The busiest clients of the cluster', table(['Client', 'Server', ...ofTenants('Tenant'), ...ofZooKeeper('Session'), 'Operations', 'Core time'],
+    all.map(each => [mono(each.address), serverOf(each), ...ofTenants(each.tenant ?? 'default'), ...ofZooKeeper(mono(each.session_id)),
+      [count.format(each.rate) + ' /s', 'number'], [each.percent + ' %', 'number']]), 'No client is busy.'),
+  h('p', {class: 'soft'}, 'Connections of one host that use the same top-level name count together, under the busiest one.'));
 }
 
 /** How much of the most, as a bar. */

@@ -22,13 +22,14 @@ struct budget_facts {
     bool is_used_up = false; ///< a request would wait now
 };
 
-/// A client of another server, as that server has reported it.
+/// A client of another server or another tenant.
 struct distant_client {
     server_id server;
     bytes address;
     session_id session;
     std::int64_t core_percent{};
     std::int64_t operations_per_s{};
+    bytes tenant; ///< empty: `default`
 };
 
 struct load_facts {

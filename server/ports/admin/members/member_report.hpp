@@ -45,9 +45,11 @@ struct busy_client {
     session_id session;
     std::int64_t core_percent{};
     std::int64_t operations_per_s{};
+    bytes tenant{}; ///< empty: `default`
 
     static void fields(auto& archive, auto& record) {
         archive(record.address, record.session, record.core_percent, record.operations_per_s);
+        archive(record.tenant);
     }
 
     friend bool operator==(const busy_client&, const busy_client&) = default;

@@ -94,27 +94,62 @@ client_load load_of(const replica::load_share& client, const replica::load_repor
 constexpr std::size_t client_count_max = 10;
 constexpr std::size_t quota_count_max = 10'000;
 
-/// The work for the writes of other servers belongs to their clients.
-std::vector<busy_client> busiest_clients(const replica::load_report& recent) {
-    std::vector<busy_client> found;
-    for (const replica::load_share& each : recent.shares) {
-        if (found.size() < client_count_max && !each.address.starts_with("server ")) {
-            const client_load load = load_of(each, recent);
-            found.push_back(
-                {each.address,
-                 each.session,
-                 std::llround(100 * load.time_share),
-                 std::llround(load.operation_rate)}
-            );
+/// Each scrape reads the quotas of all tenants, so one tenant must not make it long.
+constexpr std::size_t quota_count_max_of_tenant = 500;
+
+std::optional<tree::quota_status> status_of_quota(const tree::tree& in, bytes_view path) {
+    constexpr std::size_t path_size_max = 1024;
+    return path.size() <= path_size_max ? in.quota_of(path) : std::nullopt;
+}
+
+/// The recent load of each tenant that has any, and of `default` under the empty name. All share
+/// the time of the core thread, so each report counts the steps of all.
+std::map<bytes, replica::load_report> loads_of(const core::server& server, replica::instant now) {
+    std::map<bytes, replica::load_report> all{{"", server.recent_load(now)}};
+    replica::load_report& whole = all.begin()->second;
+    for (const tenants::tenant* each : server.tenants().due_soon()) {
+        replica::load_report own = each->host().profile().report(now.monotonic);
+        if (own.steps != 0) {
+            whole.steps += own.steps;
+            all.emplace(each->host().tenant().name, std::move(own));
         }
     }
-    return found;
+    for (auto& [name, each] : all) {
+        each.period = whole.period;
+        each.busy = whole.busy;
+        each.steps = whole.steps;
+    }
+    return all;
+}
+
+/// The work for the writes of other servers belongs to their clients.
+std::vector<busy_client> busiest_clients(const std::map<bytes, replica::load_report>& loads) {
+    std::multimap<std::uint64_t, busy_client, std::greater<>> by_steps;
+    for (const auto& [tenant, recent] : loads) {
+        for (const replica::load_share& each :
+             recent.shares | std::views::take(2 * client_count_max)) {
+            const client_load load = load_of(each, recent);
+            if (!each.address.starts_with("server ")) {
+                by_steps.emplace(
+                    each.steps,
+                    busy_client{
+                        each.address,
+                        each.session,
+                        std::llround(100 * load.time_share),
+                        std::llround(load.operation_rate),
+                        tenant}
+                );
+            }
+        }
+    }
+    return by_steps | std::views::values | std::views::take(client_count_max) |
+           std::ranges::to<std::vector>();
 }
 
 } // namespace
 
 void server_view::look_around(replica::instant now) {
-    shared_->watch.report(now, busiest_clients(replica_.recent_load(now)));
+    shared_->watch.report(now, busiest_clients(loads_of(replica_, now)));
     if (const std::uint64_t count = replica_.tenants().deletion_count();
         std::exchange(shared_->deletion_count, count) != count) {
         std::erase_if(shared_->calls, [this](const auto& each) {
@@ -226,9 +261,10 @@ bytes place_for_quota(const tree::tree& nodes, const bytes& path) {
 load_facts server_view::load_now(const access::caller& by, replica::instant now) const {
     constexpr std::size_t budget_count_max = 1000;
     using seconds = std::chrono::duration<double>;
-    replica::load_report recent = tenant_ != nullptr
-                                      ? tenant_->host().profile().report(now.monotonic)
-                                      : replica_.recent_load(now);
+    const auto loads =
+        tenant_ == nullptr ? loads_of(replica_, now) : std::map<bytes, replica::load_report>{};
+    replica::load_report recent =
+        tenant_ == nullptr ? loads.at("") : tenant_->host().profile().report(now.monotonic);
     const double period = std::max(1.0, seconds{recent.period}.count());
     const double busy_share = std::min(1.0, seconds{recent.busy}.count() / period);
     load_facts made{recent.period, busy_share, recent.longest_stretch, {}, {}};
@@ -257,18 +293,18 @@ load_facts server_view::load_now(const access::caller& by, replica::instant now)
     };
     add_budgets(false, zookeeper().budgets());
     add_budgets(true, etcd().budgets());
+    const auto add_others = [&](server_id at, const std::vector<busy_client>& all) {
+        for (const auto& [address, session, percent, rate, tenant] : all) {
+            if (tenant.empty() ? at != replica_.self() : by.is == access::role::operator_) {
+                made.other_clients.push_back({at, address, session, percent, rate, tenant});
+            }
+        }
+    };
+    add_others(replica_.self(), busiest_clients(loads));
     for (const zab::member& member : replica_.members().stable.members) {
         const member_contact* const contact = others().find(member.id);
         if (contact != nullptr && contact->is_heard(now.monotonic)) {
-            for (const busy_client& each : contact->last.busiest) {
-                made.other_clients.push_back(
-                    {member.id,
-                     each.address,
-                     each.session,
-                     each.core_percent,
-                     each.operations_per_s}
-                );
-            }
+            add_others(member.id, contact->last.busiest);
         }
     }
     return made;
@@ -322,13 +358,11 @@ network_facts server_view::network_now() const {
 }
 
 std::vector<quota_facts> server_view::quotas(const access::caller& by) const {
-    constexpr std::size_t path_size_max = 1024;
     std::vector<quota_facts> found;
     const tree::tree& nodes = zookeeper().nodes();
     visible_names visible{*this, by};
     for (const auto& [prefix, armed] : nodes.quotas().all() | std::views::take(quota_count_max)) {
-        const std::optional<tree::quota_status> status =
-            prefix.size() <= path_size_max ? nodes.quota_of(prefix) : std::nullopt;
+        const std::optional<tree::quota_status> status = status_of_quota(nodes, prefix);
         if (!status || !visible.shows(prefix)) {
             continue;
         }
@@ -345,10 +379,10 @@ std::vector<std::pair<bytes, double>> server_view::fullest_quotas() const {
     std::vector<std::pair<bytes, double>> found;
     const auto add = [&](bytes_view name, const tree::tree& nodes) {
         double fullest = -1;
-        for (const auto& [prefix, armed] :
-             nodes.quotas().all() | std::views::take(quota_count_max)) {
+        const auto count = name == default_tenant ? quota_count_max : quota_count_max_of_tenant;
+        for (const auto& [prefix, armed] : nodes.quotas().all() | std::views::take(count)) {
             const quota_facts each =
-                nodes.quota_of(prefix).transform(facts_of_quota).value_or(quota_facts{});
+                status_of_quota(nodes, prefix).transform(facts_of_quota).value_or(quota_facts{});
             for (const auto& [used, limit] :
                  {std::pair{each.count_used, each.count_limit},
                   std::pair{each.bytes_used, each.bytes_limit}}) {
