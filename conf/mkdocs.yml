@@ -58,9 +58,15 @@ nav:
       - docs/reference/configuration.md
       - docs/reference/flags.md
       - docs/reference/metrics.md
+      - docs/reference/commands.md
+      - docs/reference/http-api.md
       - docs/limits.md
       - docs/shell.md
       - docs/admin.md
+      - docs/reference/setup.md
+      - docs/reference/operations.md
+      - docs/reference/interfaces.md
+      - docs/reference/differences.md
       - docs/performance.md
       - docs/glossary.md
       - docs/stability.md

@@ -13,18 +13,12 @@ FIGURES = ROOT / "docs/performance/figures.csv"
 # The rows of the README: each label with its table, subject and quantity.
 WRITES = "production", "1,000 writes/s of 4.5 kB"
 HEADLINES = {
-    "1,000 writes/s of 4.5 kB: p50 latency": (*WRITES, "write p50"),
-    "— p99": (*WRITES, "write p99"),
-    "— p99.9": (*WRITES, "write p99.9"),
+    "1,000 writes/s of 4.5 kB: p99 latency": (*WRITES, "write p99"),
     "— CPU per write, all servers": (*WRITES, "CPU per write"),
-    "— disk bytes per write and server": (*WRITES, "disk bytes per write and server"),
-    "Kubernetes' workload on cloud volumes: write p99": ("production", "Kubernetes", "write p99"),
-    "2,000 ZooKeeper sessions on cloud volumes: write p99": ("production", "ZooKeeper applications", "write p99"),
     "peak throughput, writes of 100 bytes": ("requests", "three servers, writes, 64 × 16", "rate"),
-    "write outage after `kill -9` of the leader; clients retry after 250 ms": ("failures", "leader killed", "write outage"),
-    "a million entries of 100 bytes on one server: largest heap": ("sizes", "1,000,000", "largest heap"),
+    "write outage after `kill -9` of the leader": ("failures", "leader killed", "write outage"),
+    "a million entries on one server: largest heap": ("sizes", "1,000,000", "largest heap"),
     "— disk bytes per write": ("sizes", "1,000,000", "bytes to disk per write"),
-    "— first answer after `kill -9`": ("sizes", "1,000,000", "first answer after `kill -9`"),
 }
 
 

@@ -27,7 +27,7 @@ ssl.keyStore.location={keys}
 ssl.trustStore.location={keys}
 ssl.clientAuth=none
 """
-RECENT_PORTS = collections.deque(maxlen=100)
+RECENT_PORTS = collections.deque(maxlen=1000)
 
 
 def free_port():

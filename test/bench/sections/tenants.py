@@ -17,12 +17,13 @@ from comparison.open_loop import run_workload
 from comparison.servers import free_port
 
 TEAM_COUNT, ETCD_CLUSTER_COUNT, IDLE_COUNT = 50, 5, 1000
-# The options of the flood after its operation, and whether it reads.
+# The options of the flood after its operation, and whether it reads. The large writes come last, because the file system
+# goes on trimming their log afterwards, which would count against the next flood.
 FLOODS = {
     "small writes": (FLOOD, False),
-    "writes of 500 kB": (("--connections", "16", "--payload", "500000", "--nodes", "16"), False),
     "small reads": (FLOOD, True),
     "reads of 500 kB": (("--connections", "16", "--payload", "500000", "--nodes", "16"), True),
+    "writes of 500 kB": (("--connections", "16", "--payload", "500000", "--nodes", "16"), False),
 }
 
 
