@@ -269,34 +269,39 @@ class Stages(WithEnsemble):
 class Leaders(WithEnsemble):
 
     def test_leadership_is_handed_over(self):
+        self.check_hand_over(self.ensemble.leader())
+
+    def test_a_follower_passes_a_hand_over_on(self):
+        self.check_hand_over(self.ensemble.followers()[1])
+
+    def check_hand_over(self, asked):
         leader, follower = self.ensemble.leader(), self.ensemble.followers()[0]
         body = {"server_id": self.id_of(follower)}
         self.assertEqual(ask(leader.admin_port, "/v1/leadership", "POST", body)[0], 401)
-        status, told = ask(follower.admin_port, "/v1/leadership", "POST", body, OPERATOR)
-        self.assertEqual(status, 409)
-        self.assertIn(f"server {self.id_of(leader)}", told["detail"])
-        self.assertEqual(ask(leader.admin_port, "/v1/leadership", "POST", {"server_id": 77}, OPERATOR)[0], 409)
+        for unfit in (77, self.id_of(leader)):
+            self.assertEqual(ask(asked.admin_port, "/v1/leadership", "POST", {"server_id": unfit}, OPERATOR)[0], 409)
         for no_id in ("x", 2**63 + self.id_of(follower)):
             self.assertEqual(ask(leader.admin_port, "/v1/leadership", "POST", {"server_id": no_id}, OPERATOR)[0], 400)
         session = self.session(follower)
-        self.assertEqual(ask(leader.admin_port, "/v1/leadership", "POST", body, OPERATOR)[0], 202)
+        self.assertEqual(ask(asked.admin_port, "/v1/leadership", "POST", body, OPERATOR)[0], 202)
 
         def is_handed_over():
             """The leader gives up after a second if the other one is not ready."""
             now = ask(leader.admin_port, "/v1/ensemble")[1]["leader_id"]
             if now == self.id_of(leader):
-                ask(leader.admin_port, "/v1/leadership", "POST", body, OPERATOR)
+                ask(asked.admin_port, "/v1/leadership", "POST", body, OPERATOR)
             return now == self.id_of(follower)
         await_that(is_handed_over, "it leads")
         session.must("create", path="/still-connected")
 
-    def test_sessions_are_ended_by_the_leader_alone(self):
-        leader, follower = self.ensemble.leader(), self.ensemble.followers()[0]
-        session = self.session(follower)
-        target = f"/v1/sessions/{session.session_id:#x}"
-        self.assertEqual(ask(follower.admin_port, target, "DELETE", headers=OPERATOR)[0], 409)
-        await_that(lambda: ask(leader.admin_port, target, "DELETE", headers=OPERATOR)[0] == 204, "the leader ends it")
-        session.await_close()
+    def test_each_server_ends_a_session(self):
+        follower = self.ensemble.followers()[0]
+        for asked in self.ensemble.nodes:
+            session = self.session(follower)
+            self.session(asked).must("sync", path="/")
+            target = f"/v1/sessions/{session.session_id:#x}"
+            self.assertEqual(ask(asked.admin_port, target, "DELETE", headers=OPERATOR)[0], 204)
+            session.await_close()
 
     def test_members_are_changed(self):
         leader = self.ensemble.leader()

@@ -41,6 +41,12 @@ class WithConsoles(TestCase):
     def url(self, node):
         return f"http://{LOOPBACK}:{node.admin_port}/"
 
+    def sign_in(self):
+        self.page.click("#sign-in")
+        self.page.type("#token", console_pages.TOKEN)
+        self.page.click("#sign-in-dialog button.primary")
+        self.page.await_text("Signed in", "#sign-in")
+
     def open(self, node, view="overview"):
         self.page.open(self.url(node) + "#/" + view)
         await_that(lambda: self.page.text("#health") == "healthy", f"all is well; it shows {self.page.text('#health')}", 60)
@@ -143,20 +149,25 @@ class WholeEnsemble(WithConsoles):
         def is_named():
             for _ in range(20):
                 session.must("setData", path="/busy")
-            first_row = rf"busiest clients of the cluster\n.*\n{address}\s+{self.id_of(there)}\s+0x\w+\s+[1-9]"
+            first_row = rf"busiest clients of the cluster\n.*\n{address}\s+[1-9][\d,]* /s\s+{self.id_of(there)}\s+0x"
             return re.search(first_row, self.page.text())
         for view in ("traffic", "slow", "sessions"):
             self.page.run("location.hash = '#/' + arguments[0]", view)
             self.page.await_text({"traffic": "The busiest parts", "slow": "Which clients use", "sessions": "Ended lately"}[view])
             await_that(is_named, f"{view} names it first")
-        self.page.click("#sign-in")
-        self.page.type("#token", console_pages.TOKEN)
-        self.page.click("#sign-in-dialog button.primary")
-        self.page.await_text("Signed in", "#sign-in")
+        self.sign_in()
         self.page.click("button.mono", f"{session.session_id:#x}")
+        self.page.await_text("known only to the client's server")
         self.page.click("button", "End session")
         self.page.click("dialog button.danger")
         session.await_close()
+
+    def test_a_follower_offers_to_change_the_leader(self):
+        self.open(self.followers[0], "ensemble")
+        self.sign_in()
+        self.page.click(f"[data-key=lead-{self.id_of(self.followers[1])}]")
+        self.page.click("dialog button.danger")
+        self.page.await_text("Handover to server", "#note")
 
     def test_a_follower_shows_where_all_clients_are(self):
         here, there = self.followers

@@ -122,7 +122,8 @@ class Console(WithPage):
     def test_a_prefix_lists_its_keys_and_stays_in_the_search(self):
         self.show("keys//many/key-14", "Keys that begin with /many/key-14")
         self.page.await_text("/many/key-149")
-        self.assertEqual(self.page.run("return document.querySelectorAll('.item[tabindex=\"0\"], .item:not([tabindex])').length"), 1)
+        tab_stops = "return document.querySelectorAll('.item[tabindex=\"0\"], .item:not([tabindex])').length"
+        self.assertEqual(self.page.run(tab_stops), 1)
         self.page.click("button", "Search")
         self.assertEqual(self.page.run("return document.querySelector('dialog [aria-label=Prefix]').value"), "/many/key-14")
 

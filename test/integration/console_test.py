@@ -101,7 +101,8 @@ class Views(WithConsole):
             "configuration": "admin.tokenFile"}[view])
 
     def test_a_path_needs_no_leading_slash(self):
-        for view, path, text in ("tree", "app/config", "db-1"), ("locks", "locks/db", "holds it"), ("why", "locks/db", "holds it"):
+        lock = ("locks/db", "holds it")
+        for view, path, text in ("tree", "app/config", "db-1"), ("locks", *lock), ("why", *lock):
             self.browser.run("location.hash = '#/' + arguments[0]", view)
             self.browser.await_text({"tree": "many", "locks": "Locks and elections", "why": "Who holds"}[view])
             self.browser.type("#path", path)
@@ -121,7 +122,8 @@ class Views(WithConsole):
         page.click("summary")
         page.run("(window.before = document.querySelector('summary')).focus()")
         await_that(lambda: not page.run("return before.isConnected"), "the table is drawn again")
-        self.assertEqual(page.run("return [document.querySelector('details').open, document.activeElement.tagName]"), [True, "SUMMARY"])
+        self.assertEqual(page.run("return [document.querySelector('details').open, document.activeElement.tagName]"),
+                         [True, "SUMMARY"])
 
     def test_the_page_says_why_it_cannot_edit(self):
         self.sign_in()
@@ -415,7 +417,8 @@ class Views(WithConsole):
     def test_a_token_that_is_no_longer_right_signs_out(self):
         page = self.browser
         # The old page must not get the chance to try the token, and to discard it.
-        page.run("addEventListener('pagehide', () => sessionStorage.setItem('authorization', 'Bearer of-yesterday')); location.reload()")
+        page.run("addEventListener('pagehide', () => sessionStorage.setItem('authorization', 'Bearer of-yesterday'))")
+        page.run("location.reload()")
         page.await_text("You are signed out", "#note")
         page.await_text("0x", ".cards")
         self.assertFalse(page.run("return document.querySelector('#sign-in-dialog').open"))
@@ -551,7 +554,7 @@ class Changes(WithConsole):
             self.client.must("multi", ops=[("delete", {"path": "/app/replaced"}),
                                            ("create", {"path": "/app/replaced", "data": theirs.encode()})])
             page.click(f"dialog button.{confirmation}")
-            page.await_text("replaced this node" if action == "Edit" else "or was replaced", "body")
+            page.await_text("Another client has changed or replaced this node", "body")
             self.assertEqual(self.client.must("getData", path="/app/replaced")["data"], theirs.encode())
             page.run("location.reload()")
             page.await_text(theirs, "#data")
@@ -582,7 +585,8 @@ class Changes(WithConsole):
         page.type("dialog textarea", "{}")
         page.run("history.back()")
         page.await_text("Your text is not saved", "dialog.wide")
-        self.assertEqual(page.run("return [location.hash, document.querySelector('textarea').value]"), ["#/tree/app/config", "{}"])
+        self.assertEqual(page.run("return [location.hash, document.querySelector('textarea').value]"),
+                         ["#/tree/app/config", "{}"])
 
     def test_a_name_with_dots_and_a_slash_creates_no_sibling(self):
         page = self.browser
@@ -619,7 +623,7 @@ class Changes(WithConsole):
         page.click("button", "Edit")
         self.client.must("setData", path="/app/config", data=b"newer")
         page.click("dialog button.primary")
-        page.await_text("Somebody has changed or replaced this node", "dialog.wide")
+        page.await_text("Another client has changed or replaced this node", "dialog.wide")
         self.assertEqual(self.client.must("getData", path="/app/config")["data"], b"newer")
 
     def test_a_session_is_ended_after_asking(self):

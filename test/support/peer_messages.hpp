@@ -29,7 +29,8 @@ using peer_message = std::variant<
     replica::link_rate_message,
     replica::echo_message,
     replica::relayed_rate_message,
-    replica::logged_members_message>;
+    replica::logged_members_message,
+    replica::hand_over_message>;
 
 [[nodiscard]] inline bytes encode_peer_message(const peer_message& from) {
     return std::visit([](const auto& each) { return replica::encode_message(each); }, from);

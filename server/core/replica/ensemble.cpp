@@ -146,6 +146,10 @@ void replica::on_message(server_id from, peer_message message) {
         member_changes_.on_server_lines(from, std::move(configured->listed));
     } else if (auto* logged = std::get_if<logged_members_message>(&message)) {
         member_changes_.outsiders().learn(std::move(logged->logged));
+    } else if (const auto* wish = std::get_if<hand_over_message>(&message)) {
+        const bool is_current = port_.place().is_leading && wish->in == port_.place().current &&
+                                members().find(from) != nullptr;
+        static_cast<void>(is_current && port_.begin_hand_over(wish->to));
     }
 }
 
@@ -209,7 +213,17 @@ void replica::resign(instant now) {
 
 bool replica::hand_over(server_id to, instant now) {
     shared_.now = now;
-    return port_.begin_hand_over(to);
+    const ensemble_place place = port_.place();
+    if (!place.is_following || port_.version_of(place.leader) < peer_version_of_operators) {
+        return port_.begin_hand_over(to);
+    }
+    const zab::member* const next = members().find(to);
+    const bool may_lead =
+        to == server_id{} || (next != nullptr && next->is_voter && to != place.leader);
+    if (may_lead) {
+        port_.send(place.leader, encode_message(hand_over_message{place.current, to}));
+    }
+    return may_lead;
 }
 
 } // namespace conclave::replica

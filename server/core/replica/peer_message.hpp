@@ -257,17 +257,30 @@ struct condition_message {
     friend bool operator==(const condition_message&, const condition_message&) = default;
 };
 
+/// To the leader of that epoch, on a link of version 11: an operator at the sender wants that voter
+/// to lead.
+struct hand_over_message {
+    static constexpr std::uint8_t type_number = 87;
+
+    epoch in;
+    server_id to;
+
+    static void fields(auto& archive, auto& record) { archive(record.in, record.to); }
+
+    friend bool operator==(const hand_over_message&, const hand_over_message&) = default;
+};
+
 /// Of the protocol between servers, which a handshake agrees on for each link. Release 0.5.0 speaks
 /// version 9. Version 10 has added the jump after a restore, the extensions of a multi, the
-/// `logged_members_message` and the `condition_message`. Version 11 has added tenants, and the end
-/// of a session at a follower.
+/// `logged_members_message` and the `condition_message`. Version 11 has added tenants, and the
+/// requests of operators at a follower.
 inline constexpr std::uint16_t peer_version_min = 9;
 inline constexpr std::uint16_t peer_version_max = 11;
 inline constexpr std::uint16_t peer_version_of_restores = 10;
 inline constexpr std::uint16_t peer_version_of_logged_members = 10;
 inline constexpr std::uint16_t peer_version_of_conditions = 10;
 inline constexpr std::uint16_t peer_version_of_tenants = 11;
-inline constexpr std::uint16_t peer_version_of_ending_sessions = 11;
+inline constexpr std::uint16_t peer_version_of_operators = 11;
 
 using peer_message = std::variant<
     zab::message,
@@ -285,7 +298,8 @@ using peer_message = std::variant<
     relayed_rate_message,
     logged_members_message,
     condition_message,
-    tenant_forward_message>;
+    tenant_forward_message,
+    hand_over_message>;
 
 /// A frame begins with the type of its message. Those below this one belong to the replication
 /// core.

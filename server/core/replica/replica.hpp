@@ -130,7 +130,8 @@ public:
     /// If it leads, hands over to the follower with the newest history; it does not campaign again.
     void resign(instant now);
 
-    /// Hands leadership to that voter. @return false unless it follows this server
+    /// Hands leadership to that voter, or asks the leader to do so. @return false if it cannot
+    /// begin
     bool hand_over(server_id to, instant now);
 
     /// The configuration file lists these members now; nothing if it is unusable. While the log

@@ -91,5 +91,6 @@ TEST_CASE("peer message format: the documented types are those of the messages",
     CHECK(type_of(disk_message{}) == 70);
     CHECK(type_of(configured_members_message{}) == 71);
     CHECK(type_of(logged_members_message{}) == 82);
+    CHECK(type_of(hand_over_message{}) == 87);
     CHECK(type_of(report_message{}) == 74);
 }

@@ -101,7 +101,7 @@ bool session_keeper::end_session(session_id which, instant now) {
     host_.begin_input(now);
     const replica::ensemble_place place = host_.place();
     if (place.is_following && sessions_.find(which) != nullptr &&
-        host_.version_of(place.leader) >= replica::peer_version_of_ending_sessions) {
+        host_.version_of(place.leader) >= replica::peer_version_of_operators) {
         send(place.leader, end_session_message{which});
         return true;
     }

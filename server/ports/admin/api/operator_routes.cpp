@@ -25,17 +25,20 @@ struct outcome {
     server_id leader;
 };
 
-/// Only a leader can.
-void refuse(const routed_request& asked, const outcome& told, bytes_view otherwise) {
-    if (told.leader != told.self) {
-        const bytes where = told.leader == server_id{}
-                                ? bytes{"there is none now, see /v1/why/no-leader"}
-                                : fmt::format("send it to server {}", told.leader.value);
-        return asked.exchange->respond(
-            problem(409, "only the leader can execute this request: " + where)
-        );
+void refuse(const routed_request& asked, const outcome& told, bytes_view why) {
+    if (told.leader == server_id{}) {
+        return asked.exchange->respond(problem(
+            409, "this request needs a leader, and there is none now: see /v1/why/no-leader"
+        ));
     }
-    asked.exchange->respond(problem(409, otherwise));
+    const bytes advice =
+        told.leader == told.self
+            ? ""
+            : fmt::format(
+                  "; or the leader, server {}, has an older release: send the request there",
+                  told.leader.value
+              );
+    asked.exchange->respond(problem(409, bytes{why} + advice));
 }
 
 // ---- sessions ----

@@ -8,14 +8,14 @@ async function handOver(id) {
 }
 
 function memberTable(known, disks) {
-  const canHandOver = may.operate && known.leader_id === known.server_id;
+  const canHandOver = may.operate && known.leader_id !== null;
   const hasWeights = known.members.some(each => each.weight !== 1);
   const name = each => {
     const url = each.is_self ? null : consoleOf(each);
     return h('span', {}, url ? h('a', {href: url + location.hash}, serverName(each)) : serverName(each),
       each.is_self ? h('span', {class: 'soft'}, ' (this server)') : null);
   };
-  const action = each => canHandOver && each.following && each.is_voter && each.state !== 'witness'
+  const action = each => canHandOver && !each.is_leader && each.is_voter && ['in_sync', 'behind'].includes(each.state)
     ? h('button', {type: 'button', 'data-key': 'lead-' + each.server_id, onclick: () => handOver(each.server_id)}, 'Make leader') : '';
   const state = each => {
     const [text, level] = stateOf(each);

@@ -94,6 +94,7 @@ function setHealth(level, text, title) {
   $('health').className = level;
   if ($('health').textContent !== text) $('health').textContent = text;
   $('health').title = title;
+  $('health').onclick = () => title && notify(title, level !== 'good');     // a phone shows no tooltip
 }
 
 function showTitle(level) {

@@ -38,8 +38,8 @@ function sessions() {
     onclick: () => { isDescending = name === order ? !isDescending : beginsHigh; order = name; offset = 0; refreshNow(); }}, title);
   const query = () => new URLSearchParams({limit: pageSize, offset, sort: order, descending: isDescending, match: filter.value.trim()}).toString();
   const ended = h('div'), busiest = h('div');
-  $('view').append(h('div', {class: 'stack'}, h('div', {class: 'path'}, filter, found), hosts, detail,
-    h('div', {class: 'card'}, h('h2', {}, 'Sessions'), rows, h('div', {class: 'path'}, first, more)), busiest, ended));
+  $('view').append(h('div', {class: 'stack'}, h('div', {class: 'path'}, filter, found), hosts, detail, busiest,
+    h('div', {class: 'card', id: 'sessions'}, h('h2', {}, 'Sessions'), rows, h('div', {class: 'path'}, first, more)), ended));
   return {name: 'sessions', everyMs: 2000, async refresh() {
     const text = filter.value.trim(), asked = query();
     const page = await get('/v1/sessions?' + asked);
@@ -84,7 +84,8 @@ async function sessionCard(id, then) {
     return panel(h('span', {}, 'Session ', h('code', {}, id)), h('table', {}, h('tbody', {},
       h('tr', {}, h('th', {}, 'Ephemeral nodes'), h('td', {}, known.ephemerals.length ? known.ephemerals.map(path => h('div', {}, treeLink(path))) : 'none')),
       h('tr', {}, h('th', {}, 'Watches'), h('td', {}, known.watches.length
-        ? known.watches.map(each => h('div', {}, treeLink(each.path), ' ', h('span', {class: 'soft'}, each.kind))) : 'none')))),
+        ? known.watches.map(each => h('div', {}, treeLink(each.path), ' ', h('span', {class: 'soft'}, each.kind)))
+        : known.connection ? 'none' : 'known only to the client\'s server')))),
     may.operate ? h('div', {class: 'tabs'}, h('button', {type: 'button', class: 'danger', 'data-key': 'end', onclick: () => endSession(id, then)}, 'End session')) : null);
   } catch (problem) {
     if (problem.status !== 404) throw problem;

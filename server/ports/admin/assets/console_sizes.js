@@ -21,7 +21,7 @@ function showSizes(title, query, link, hasHistory) {
     largest = told.largest;
     draw();
     return 'In all, ' + count.format(told.total.count) + (hasHistory ? ' keys' : ' nodes') + ' have ' + size(told.total.live_bytes) +
-      (hasHistory ? ', and ' + size(told.total.history_bytes) + ' of history.' : '.') + (told.has_hidden ? ' ACLs hide some subtrees from you.' : '');
+      (hasHistory ? ', and ' + size(told.total.history_bytes) + ' of history. As for the quota, sizes include the overhead of each version.' : '.') + (told.has_hidden ? ' ACLs hide some subtrees from you.' : '');
   });
 }
 

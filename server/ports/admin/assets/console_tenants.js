@@ -1,4 +1,4 @@
-// What each tenant uses, beside its limits.
+// The usage of each tenant, beside its limits.
 'use strict';
 
 /** A cell that warns from four fifths of the limit on. */

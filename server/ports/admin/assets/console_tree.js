@@ -360,17 +360,18 @@ function jsonWarning(before, after) {
 const whyReadOnly = () => may.operate && !may.are_writes_enabled
   ? h('span', {class: 'soft'}, 'This server allows no changes here: see admin.enableWrites.') : null;
 
-/** The target of a write that fails unless the node is still the one that the page shows. */
-function unchanged(node) {
-  return '/v1/znodes' + encodePath(node.path) + '?' + new URLSearchParams({version: node.stat.version, czxid: node.stat.czxid});
+/** A write that fails unless the node is still the one that the page shows. */
+function changeNode(node, options, advice) {
+  const query = new URLSearchParams({version: node.stat.version, czxid: node.stat.czxid});
+  return ask('/v1/znodes' + encodePath(node.path) + '?' + query, options).catch(problem => {
+    if (problem.status === 412) problem.message = 'Another client has changed or replaced this node since you opened it. ' + advice;
+    throw problem;
+  });
 }
 
 async function editNode(node, text) {
   const data = textField('Data', text);
-  const save = () => ask(unchanged(node), {method: 'PUT', body: data.text()}).catch(problem => {
-    if (problem.status === 412) problem.message = 'Somebody has changed or replaced this node since you opened it. Copy your text, and open the editor again.';
-    throw problem;
-  });
+  const save = () => changeNode(node, {method: 'PUT', body: data.text()}, 'Copy your text, and open the editor again.');
   if (await formDialog('Edit ' + node.path, data.node, 'Save', save, 'Saved.', () => jsonWarning(text, data.text()))) show();
 }
 
@@ -388,7 +389,6 @@ async function createChild(parent) {
 async function deleteNode(node) {
   const detail = 'Version ' + node.stat.version + ', ' + size(node.stat.data_length_bytes) + ' of data. This cannot be undone.';
   if (!await confirmed('Delete ' + node.path + '?', detail, 'Delete')) return;
-  const isDone = await attempt(() => ask(unchanged(node), {method: 'DELETE'}),
-    'Deleted.');
+  const isDone = await attempt(() => changeNode(node, {method: 'DELETE'}, 'It was not deleted.'), 'Deleted.');
   if (isDone) location.hash = '#/tree' + encodePath(node.path.slice(0, node.path.lastIndexOf('/')) || '/');
 }

@@ -47,10 +47,11 @@ function busiestClients(core) {
   const all = [...clients.values()].map(parts => ({...parts[0], rate: sum(parts, 'operations_per_s'), percent: sum(parts, 'core_percent')}))
     .sort((left, right) => right.rate - left.rate).slice(0, 10);
   const ofTenants = cell => all.some(each => each.tenant) ? [cell] : [];
-  return panel('The busiest clients of the cluster', table(['Client', 'Server', ...ofTenants('Tenant'), ...ofZooKeeper('Session'), 'Operations', 'Core time'],
-    all.map(each => [mono(each.address), serverOf(each), ...ofTenants(each.tenant ?? 'default'), ...ofZooKeeper(mono(each.session_id)),
-      [count.format(each.rate) + ' /s', 'number'], [each.percent + ' %', 'number']]), 'No client is busy.'),
-  h('p', {class: 'soft'}, 'Connections of one host that use the same top-level name count together, under the busiest one.'));
+  return panel('The busiest clients of the cluster', table(['Client', 'Rate', 'Server', ...ofTenants('Tenant'), ...ofZooKeeper('Session'), 'Core time'],
+    all.map(each => [mono(each.address), [count.format(each.rate) + ' /s', 'number'], serverOf(each), ...ofTenants(each.tenant ?? 'default'),
+      ...ofZooKeeper(mono(each.session_id)), [each.percent + ' %', 'number']]), 'No client is busy.'),
+  h('p', {class: 'soft'}, 'These figures are estimates from samples. Connections of one host that use the same top-level name count together, ' +
+    'under the busiest one. The other tables count only the requests at this server.'));
 }
 
 /** How much of the most, as a bar. */

@@ -113,7 +113,7 @@ struct summary {
     std::optional<replica::latency_histogram> times; ///< if they are durations, all of them
 };
 
-/// What a quota allows, and what is used. -1: no limit.
+/// The limits of a quota, and their use. -1: no limit.
 struct quota_facts {
     std::string path;
     std::int64_t count_limit = -1;

@@ -173,7 +173,7 @@ public:
     }
 
 private:
-    /// What the views of all tenants have in common.
+    /// The parts that the views of all tenants share.
     struct shared_parts {
         view_settings settings;
         core::server& server;
