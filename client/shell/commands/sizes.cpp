@@ -127,9 +127,11 @@ std::vector<std::string> advise_on_store(const sizes& told, const std::string& t
     if (!has_alarm && used < quota / 2) {
         return lines;
     }
-    if (has_alarm && used < quota / 5 * 4 && 10 * history < used) {
+    if (has_alarm && used < quota / 5 * 4 && 10 * history < quota) {
         lines.push_back(fmt::format(
-            "there is room again: etcdctl alarm disarm or {} kv compact clears the alarm", program
+            "there is room again: etcdctl alarm disarm clears the alarm. So does {} kv compact, "
+            "but it ends kv undo",
+            program
         ));
         return lines;
     }

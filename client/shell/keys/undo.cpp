@@ -130,8 +130,9 @@ outcome<> carry_out(shell& in, gateway& server, std::span<const reversal> plan) 
                 plan.size()
             ));
             if (conflicts.error().text.contains("space exceeded")) {
-                return failed_because("the quota is full, so raise it first. Do not compact, "
-                                      "because that discards the earlier values");
+                return failed_because("the alarm NOSPACE refuses puts: raise the quota, or run "
+                                      "etcdctl alarm disarm if there is room again. Do not "
+                                      "compact, because that discards the earlier values");
             }
             return unexpected{conflicts.error()};
         }
