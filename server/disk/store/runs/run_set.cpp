@@ -12,6 +12,12 @@ namespace conclave::store {
 
 namespace {
 
+bool has_blocks(const pinned_commit& commit) {
+    constexpr bytes_view prefix = run_list_key.substr(0, 1);
+    table_cursor meta = commit.cursor(rows::table::meta);
+    return meta.seek(prefix) && meta.row().key.starts_with(prefix);
+}
+
 /// After a reboot, thousands of these pages are on disk.
 void request_hashes(const pinned_commit& commit, const run& of) {
     constexpr std::uint64_t stride = 8; // a page usually has the hashes of more blocks than that
@@ -68,7 +74,7 @@ std::shared_ptr<const run_set> run_set::of(const pinned_commit& commit) {
     if (!row) {
         // A later format does not tell whether there are runs, but their blocks do.
         if (commit.format() == format_with_runs ||
-            (commit.format() > format_with_runs && commit.cursor(rows::table::meta).seek("~"))) {
+            (commit.format() > format_with_runs && has_blocks(commit))) {
             report_damaged_runs("the list of the runs is missing");
         }
         return nullptr;
