@@ -19,10 +19,11 @@ from comparison.lab import SYSTEMS, Lab
 from harness.etcd.etcd_programs import FOLDER as ETCD_FOLDER
 from sections import gray_failures, production
 
-SECTIONS = ("production", "requests", "profile", "interfaces", "sizes", "failures", "footprint", "moves", "clients", "shell",
-            "admin", "tenants", "tenant_loads")
+SECTIONS = ("production", "requests", "interfaces", "sizes", "failures", "footprint", "moves", "clients", "shell", "admin",
+            "tenants", "tenant_loads")
 # These take hours together. They run only on request, and their tables are only printed.
-FURTHER_SECTIONS = ("gray_failures", "distance", "greedy", "beyond_memory", "parents", "lists", "logins", "login_storm")
+FURTHER_SECTIONS = ("gray_failures", "distance", "greedy", "beyond_memory", "parents", "lists", "logins", "login_storm",
+                    "profile")
 # The long sections can be measured in parts.
 ROWS = {"production": production.ROWS, "gray_failures": gray_failures.ROWS, "sizes": ()}
 COLUMNS = dict(zip(("zookeeper", "znodes", "etcd", "keys"), SYSTEMS))

@@ -32,7 +32,8 @@ def load_figures(lab: Lab, count: int, system: str) -> Iterator[Figure]:
     source = source_with(lab, count, system == KEYS)
     with shared(lab, 1) as servers:
         servers.create_tenants(2)
-        with contextlib.closing(run_workload(lab.programs, "znode-writes", servers.addresses(0, False), "--rate", 200, "--payload", 500,
+        with contextlib.closing(run_workload(lab.programs, "znode-writes", servers.addresses(0, False), "--rate", 200,
+                                             "--payload", 500,
                                              "--warm-up", 1, "--seconds", 1, "--runs", 3600)) as neighbor:
             next(neighbor)
             began = time.monotonic()
@@ -45,11 +46,11 @@ def load_figures(lab: Lab, count: int, system: str) -> Iterator[Figure]:
             totals = (each["write_ms_p99"] for each in neighbor if each["line"] == "total")
             p99 = sorted(next(totals) for _ in range(int(seconds) + 1))
         heap = cost([servers], 0.1)[2] / len(servers.members)
-    for quantity, value, unit in (("time", seconds, "s"), ("resident memory of the command", used.ru_maxrss / 1024, "MiB"),
-                                  ("heap of each server afterwards", heap, "MiB"),
-                                  ("the neighbor's p99 in the median second", p99[len(p99) // 2], "ms"),
-                                  ("in the worst second", p99[-1], "ms")):
-        yield Figure(f"{count:,} entries of 100 bytes", quantity, system, value, unit)
+    for quantity, value, unit in (("time", seconds, "s"), ("the command's memory", used.ru_maxrss / 1024, "MiB"),
+                                  ("heap per server", heap, "MiB"),
+                                  ("neighbor's p99, median second", p99[len(p99) // 2], "ms"),
+                                  ("worst second", p99[-1], "ms")):
+        yield Figure(f"{count:,} entries", quantity, system, value, unit)
 
 
 def measure(lab: Lab) -> Iterator[Figure]:

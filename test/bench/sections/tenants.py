@@ -1,4 +1,4 @@
-"""What tenants cost on three servers: idle ones, many light ones beside as many etcd clusters, and a neighbor that floods."""
+"""The cost of tenants: idle ones, many light ones beside as many etcd clusters, and a neighbor that floods."""
 
 import contextlib
 import dataclasses
@@ -18,7 +18,7 @@ from comparison.servers import free_port
 
 TEAM_COUNT, ETCD_CLUSTER_COUNT, IDLE_COUNT = 50, 5, 1000
 # The options of the flood after its operation, and whether it reads. The large writes come last, because the file system
-# goes on trimming their log afterwards, which would count against the next flood.
+# keeps trimming their log afterwards, which would count against the next flood.
 FLOODS = {
     "small writes": (FLOOD, False),
     "small reads": (FLOOD, True),
@@ -48,7 +48,8 @@ class SharedEnsemble(ConclaveEnsemble):
         leader = self.leader() if len(self.members) > 1 else self.members[0]
         token = (leader.directory / "data/admin-token").read_text(encoding="ascii").strip()
         for tenant in range(count):
-            request = urllib.request.Request(f"http://127.0.0.1:{leader.admin_port}/v1/tenants/t{tenant}", b'{"bytes": 8589934592}',
+            request = urllib.request.Request(f"http://127.0.0.1:{leader.admin_port}/v1/tenants/t{tenant}",
+                                             b'{"bytes": 8589934592}',
                                              {"Authorization": f"Bearer {token}"})
             urllib.request.urlopen(request).close()
 
@@ -64,7 +65,7 @@ def shared(lab: Lab, port_count: int, size: int = SIZE) -> Iterator[SharedEnsemb
 
 
 def cost(clusters: Sequence[Ensemble], seconds: float) -> tuple[float, float, float]:
-    """The percentage of a core during that time, and the MiB of all resident memory and of the heap after it, of all their servers."""
+    """Of all servers: the percentage of a core in that time, and then the MiB of resident memory and of the heap."""
     pids = [each.process.pid for servers in clusters for each in servers.members]
     before = sum(map(processes.cpu_seconds, pids))
     time.sleep(seconds)
@@ -81,15 +82,16 @@ def idle_tenants(lab: Lab) -> Iterator[Figure]:
         cpu, memory, _ = cost([servers], seconds)
     yield Figure("no tenants", "CPU", KEYS, cpu_before, "%")
     yield Figure(f"{count:,} idle tenants", "CPU", KEYS, cpu, "%")
-    yield Figure(f"{count:,} idle tenants", "memory per tenant and server", KEYS, (memory - memory_before) * 1049 / count / SIZE, "kB")
+    yield Figure(f"{count:,} idle tenants", "memory per tenant and server", KEYS, (memory - memory_before) * 1049 / count / SIZE,
+                 "kB")
 
 
 def team_figures(lab: Lab, system: str, clusters: Sequence[Ensemble], teams: Sequence[Sequence[str]]) -> Iterator[Figure]:
     """Each team has the addresses of its servers. The cost is scaled to all teams."""
     with contextlib.ExitStack() as stack:
         loads = [stack.enter_context(contextlib.closing(run_workload(
-            lab.programs, "key-writes", each, "--rate", 20, "--payload", 500, "--warm-up", 0, "--seconds", 3600, "--interval", 60)))
-            for each in teams]
+            lab.programs, "key-writes", each, "--rate", 20, "--payload", 500, "--warm-up", 0, "--seconds", 3600,
+            "--interval", 60))) for each in teams]
         for each in loads:
             next(each)  # it has created its keys
         time.sleep(lab.scaled(30))
@@ -102,7 +104,8 @@ def light_teams(lab: Lab) -> Iterator[Figure]:
     with contextlib.ExitStack() as stack:
         labs = [dataclasses.replace(lab, directory=lab.directory / str(each)) for each in range(ETCD_CLUSTER_COUNT)]
         clusters = [stack.enter_context(each.running("etcd", SIZE)) for each in labs]
-        yield from team_figures(lab, "etcd", clusters, [[f"127.0.0.1:{each.client_port}" for each in one.members] for one in clusters])
+        yield from team_figures(lab, "etcd", clusters,
+                                [[f"127.0.0.1:{each.client_port}" for each in one.members] for one in clusters])
     with shared(lab, TEAM_COUNT) as servers:
         servers.create_tenants(TEAM_COUNT)
         yield from team_figures(lab, KEYS, [servers], [servers.addresses(each, True) for each in range(TEAM_COUNT)])
@@ -120,16 +123,17 @@ def floods(lab: Lab, size: int = 1) -> Iterator[Figure]:
     for system, has_keys, operations in (ZNODES, False, ("set", "get")), (KEYS, True, ("etcd-put", "etcd-range")):
         with shared(lab, 1 + 2 * len(FLOODS), size) as servers:
             servers.create_tenants(1 + 2 * len(FLOODS))
-            yield Figure("a neighbor that is idle", quantity, system, neighbor_p99(lab, servers, 0, has_keys), "ms")
+            yield Figure("no flood", quantity, system, neighbor_p99(lab, servers, 0, has_keys), "ms")
             for tenant, (label, (options, reads)) in enumerate(FLOODS.items(), 1):
-                with subprocess.Popen([lab.programs / "conclave-bench", "--servers", ",".join(servers.addresses(tenant, has_keys)),
+                with subprocess.Popen([lab.programs / "conclave-bench", "--servers",
+                                       ",".join(servers.addresses(tenant, has_keys)),
                                        "--operation", operations[reads], *options, "--seconds", "3600"]) as flood:
                     p99 = neighbor_p99(lab, servers, len(FLOODS) + tenant, has_keys)
                     has_failed = flood.poll() is not None
                     flood.kill()
                 if has_failed:
                     raise SystemExit(f"the flood with {label} has ended early")
-                yield Figure(f"a neighbor that floods with {label}", quantity, system, p99, "ms")
+                yield Figure(f"flood of {label}", quantity, system, p99, "ms")
 
 
 def measure(lab: Lab) -> Iterator[Figure]:
