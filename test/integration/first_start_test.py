@@ -8,6 +8,7 @@ from admin_endpoints import ask
 from harness.ensembles import Ensemble, names
 from harness.etcd.named_members import READY, MemberCase, as_words
 from harness.faults.slow_disks import SlowDisk
+from harness.servers import all_vote
 from harness.testbed import TestCase, await_that, free_port, main
 from listeners import status_of
 
@@ -92,8 +93,7 @@ class WithFiles(TestCase):
         nodes = self.servers({})
         for each in nodes:
             each.launch()
-        for each in nodes:
-            each.await_serving()
+        await_that(lambda: all_vote(each.log() for each in nodes), "the ensemble survives the loss of a voter")
         stray, *majority = nodes
         stray.stop()
         shutil.rmtree(stray.own_directory)
