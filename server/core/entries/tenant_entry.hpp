@@ -86,7 +86,7 @@ using tenant_action = std::variant<tenant_write, tenant_change, tenant_load>;
 /// @return nothing if the body is not a whole action. A write or a load has a view of `body`.
 [[nodiscard]] std::optional<tenant_action> decode_tenant_action(bytes_view body);
 
-/// The type of a change or a load on its way to the leader. It is no opcode of ZooKeeper.
+/// The type of a change or a load on its way to the leader. It is not an opcode of ZooKeeper.
 inline constexpr std::int32_t tenant_change_type = 999'999;
 
 } // namespace conclave::entries

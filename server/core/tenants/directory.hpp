@@ -40,7 +40,7 @@ struct staged_load {
     }
 };
 
-/// What has become of a change or of a step of a load. Only `done` has changed anything.
+/// The result of a change or of a step of a load. Only `done` has changed anything.
 enum class outcome : std::uint8_t {
     // The log has the numbers of these five, as the leader's decision about a load.
     done,

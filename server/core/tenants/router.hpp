@@ -17,7 +17,7 @@ struct etcd_port_work {
     std::vector<std::uint32_t> closings;      ///< connections whose tenant is deleted
 };
 
-/// What the services of the tenants have for the ports.
+/// The output of the tenants' services for the ports.
 struct outputs {
     std::vector<zookeeper::client_output>& clients;
     std::vector<zookeeper::login_token>& logins;
@@ -75,7 +75,7 @@ public:
 private:
     /// The entry that is being applied, as its service reads it.
     struct unwrapped_entry {
-        tenant* of = nullptr; ///< null: it is no write of a tenant that exists
+        tenant* of = nullptr; ///< null: it is not a write of a tenant that exists
         replica::service* taker = nullptr;
         zab::entry entry{};
     };
@@ -158,7 +158,7 @@ private:
     rows::digest digest_sum_;
     std::vector<tenant_id> ticked_; ///< by the last tick
     epoch contact_epoch_;           ///< the last in which this server began to serve
-    std::set<tenant_id> newcomers_; ///< their services have not been told of that epoch
+    std::set<tenant_id> newcomers_; ///< their services do not know that epoch yet
     /// A follower may apply the creation of a tenant before its leader does.
     std::vector<std::pair<server_id, tenant_message>> early_messages_;
     // The connections of deleted tenants.

@@ -45,7 +45,7 @@ bool router::takes(const zab::entry& committed) const {
 
 bool router::advance(const zab::entry& committed, replica::own_write* own) {
     if (!applying_) {
-        applying_.emplace();
+        applying_ = unwrapped_entry{};
         const auto action = entries::decode_tenant_action(committed.body);
         const auto* const write = action ? std::get_if<tenant_write>(&*action) : nullptr;
         applying_->of = write != nullptr ? roster_.find(write->of) : nullptr;

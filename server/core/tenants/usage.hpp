@@ -1,4 +1,4 @@
-/// What one tenant uses, for operators.
+/// The usage of one tenant, for operators.
 #pragma once
 
 #include "server/core/etcd/service/service.hpp"

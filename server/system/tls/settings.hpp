@@ -15,7 +15,8 @@ enum class client_auth {
     none, ///< no certificate
     want, ///< one, if there is one
     need, ///< one
-    /// As `want`, but a certificate that is not trusted counts as none, and the handshake goes on.
+    /// As `want`, but a certificate that is not trusted counts as none, and the handshake
+    /// continues.
     offer,
 };
 

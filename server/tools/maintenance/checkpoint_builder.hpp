@@ -49,7 +49,7 @@ public:
     /// Saves everything. The rows say how far it reaches.
     [[nodiscard]] result<void, std::string> save();
 
-    /// What was saved.
+    /// The rows that were saved.
     [[nodiscard]] auto open_snapshot() { return store_->open_snapshot({}); }
 
 private:

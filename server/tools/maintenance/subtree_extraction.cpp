@@ -162,8 +162,9 @@ std::string to_text(const extraction_report& report) {
         report.key_count == 0
             ? ""
             : fmt::format(
-                  "the backup also holds {} keys of etcd clients, which belong to no subtree: only "
-                  "a restore of the whole backup brings them back\n",
+                  "the backup also holds {} keys of etcd clients, which belong to no subtree: "
+                  "conclave kv undo brings them back from their history, and otherwise a rewind of "
+                  "the tenant or a whole restore\n",
                   report.key_count
               );
     return fmt::format(

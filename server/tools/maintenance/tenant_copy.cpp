@@ -11,7 +11,7 @@ namespace conclave::maintenance {
 namespace {
 
 template <class Value>
-Value or_throw(result<Value, std::string> made) {
+Value or_throw(result<Value, std::string>&& made) {
     if (!made) {
         throw std::runtime_error{made.error()};
     }

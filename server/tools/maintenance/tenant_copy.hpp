@@ -1,4 +1,4 @@
-/// Builds the data of one tenant anew, for a load or for the backup of a tenant.
+/// Builds a fresh copy of the data of one tenant, for a load or for the backup of a tenant.
 #pragma once
 
 #include "server/core/applied_state.hpp"

@@ -215,7 +215,7 @@ bytes lease_calls::with_lease_id(bytes_view request) {
 }
 
 /// Each tenant draws another sequence. A load gives a tenant a new id, so a holder of a lease that
-/// the load removed cannot renew a later lease of somebody else.
+/// the load removed cannot renew a later lease of another client.
 std::int64_t lease_calls::draw_lease_id() {
     const std::uint64_t of_boot = member_number(server_.boot, server_id{});
     const std::uint64_t start = member_number(of_boot + host_.tenant().id.value, server_id{});

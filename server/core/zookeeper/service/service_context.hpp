@@ -54,7 +54,7 @@ struct service_context {
 
     [[nodiscard]] zxid last_applied() const { return history_.last_applied().at; }
 
-    /// What replies show as the position of this server.
+    /// The zxid that replies show as the position of this server.
     [[nodiscard]] zxid newest_zxid() const {
         return state_.zxids() ? state_.zxids()->newest : last_applied();
     }

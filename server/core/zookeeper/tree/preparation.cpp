@@ -11,7 +11,9 @@ namespace conclave::tree {
 preparation::preparation(
     const tree& applied, preparation_settings settings, std::function<bool()> are_keys_closed
 )
-    : applied_(applied), settings_(settings), are_keys_closed_(std::move(are_keys_closed)) {}
+    : applied_(applied)
+    , settings_(std::move(settings))
+    , are_keys_closed_(std::move(are_keys_closed)) {}
 
 void preparation::begin(bool is_multi) {
     is_multi_ = is_multi;

@@ -28,7 +28,7 @@ struct source_facts {
     zxid seen;           ///< the newest that a client of the source may have seen
     std::string cluster; ///< of a backup: the id of its ensemble, hexadecimal
     bool is_old = false; ///< clients may have seen a later state
-    /// False if the source is the tenant `default` of a backup, and nobody has asked for that one.
+    /// False if the source is the tenant `default` of a backup, and the user has not named it.
     bool names_tenant = true;
 };
 
