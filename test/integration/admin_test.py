@@ -17,6 +17,7 @@ import subprocess
 import time
 import unittest
 import urllib.parse
+from pathlib import Path
 
 import shells
 from admin_endpoints import Answer, WithEndpoint
@@ -166,7 +167,8 @@ class Description(WithEndpoint):
         kinds = {"object": dict, "array": list, "string": str, "integer": int, "number": (int, float), "boolean": bool,
                  "null": type(None)}
         if "type" in schema:
-            self.assertIsInstance(value, kinds[schema["type"]], where)
+            allowed = schema["type"] if isinstance(schema["type"], list) else [schema["type"]]
+            self.assertIsInstance(value, tuple(kinds[each] for each in allowed), where)
         if "pattern" in schema:
             self.assertRegex(value, schema["pattern"], where)
         for name in schema.get("required", []):
@@ -174,7 +176,9 @@ class Description(WithEndpoint):
         for name, each in schema.get("properties", {}).items():
             if name in value:
                 self.check(value[name], each, f"{where}.{name}")
-        if "additionalProperties" in schema:
+        if schema.get("additionalProperties") is False:
+            self.assertLessEqual(set(value), set(schema["properties"]), where)
+        elif "additionalProperties" in schema:
             for name, each in value.items():
                 self.check(each, schema["additionalProperties"], f"{where}.{name}")
         if "items" in schema:
@@ -192,7 +196,10 @@ class Description(WithEndpoint):
         keys.call("lease/grant", ID=10, TTL=600)
         keys.put(b"lock/a", b"holder", lease=10)
         examples = {"/v1/leases/{id}": "/v1/leases/a", "/v1/key-history": "/v1/key-history?key=lock/a",
-                    "/v1/why/key-lock": "/v1/why/key-lock?name=lock"}
+                    "/v1/why/key-lock": "/v1/why/key-lock?name=lock", "/v1/sizes": "/v1/sizes?path=/",
+                    "/v1/tenant-loads/{name}": "/v1/tenant-loads/red"}
+        tenants.create([self.server], "red")
+        token = Path(self.server.settings["dataDir"], "admin-token").read_text(encoding="ascii").strip()
         self.api = self.get("/v1/openapi.json")
         asked = 0
         for path, methods in self.api["paths"].items():
@@ -204,7 +211,8 @@ class Description(WithEndpoint):
             content = methods.get("get", {}).get("responses", {}).get("200", {}).get("content", {})
             if "application/json" in content:
                 with self.subTest(target):
-                    self.check(self.get(target), content["application/json"]["schema"], target)
+                    headers = {"Authorization": f"Bearer {token}"} if path.startswith("/v1/tenant") else {}
+                    self.check(self.get(target, headers=headers), content["application/json"]["schema"], target)
                     asked += 1
         self.assertGreater(asked, 10)
 

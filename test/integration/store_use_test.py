@@ -2,10 +2,10 @@
 """Finding what fills the store, freeing it, and undoing changes of keys: store_use_test.py CONCLAVED"""
 
 import shells
+from cluster_folders import USAGE
 from harness import tenants, testbed
 from harness.etcd.key_clients import Refused
-from init_test import USAGE
-from tenants_test import WithTenants
+from shared_servers import WithTenants
 
 
 class Sizes(WithTenants):
@@ -24,7 +24,8 @@ class Sizes(WithTenants):
         self.assertGreater(sizes["/teams/red/status"]["history_bytes"], 1_600_000)
         self.assertEqual(told["total"]["live_bytes"] + told["total"]["history_bytes"], told["quota_used_bytes"])
         self.assertIn("kv compact", self.shell("kv", "put", "a", "b", expect=1))
-        self.assertRegex(self.shell("why", "full"), r"NOSPACE.*\n.* is history, mostly in /teams/red/status\. conclave kv compact")
+        self.assertRegex(self.shell("why", "full"),
+                         r"NOSPACE.*\n.* is history, mostly in /teams/red/status\. conclave kv compact")
         for _ in range(2):
             self.shell("kv", "compact")
         keys.put(b"/teams/red/status", b"x" * 1_000_000)
@@ -96,7 +97,8 @@ class Undo(WithTenants):
         self.assertEqual(self.keys.revision(), ruined)
         self.assertIn("252 of 252", self.shell(*self.words, good, "--yes"))
         self.assertEqual(self.keys.values(), {**self.before, b"/p/alive": b"1", b"/p/lock": b"new", b"/other": b"new"})
-        self.assertEqual((self.keys.read()[b"/p/alive"].lease, self.keys.values(revision=ruined)[b"/p/new"]), (int(alive), b"new"))
+        self.assertEqual((self.keys.read()[b"/p/alive"].lease, self.keys.values(revision=ruined)[b"/p/new"]),
+                         (int(alive), b"new"))
         self.assertIn("nothing to undo", self.shell(*self.words, good, "--yes"))
         self.shell("kv", "compact")
         self.assertIn("compacted", self.shell(*self.words, good, "--yes", expect=1))

@@ -9,12 +9,12 @@ import time
 from pathlib import Path
 
 from backups import conclaved
+from cluster_folders import USAGE, WithServers
 from harness import tenants, testbed
 from harness.etcd.key_clients import KeyWriter, Refused, keys_of, open_port
 from harness.takeover.sample_data import tree_of
 from harness.testbed import LOOPBACK, NoSession, Session, await_that
-from init_test import USAGE, WithServers
-from tenants_test import WithTenants
+from shared_servers import WithTenants
 
 
 class WithBackups(WithTenants):
@@ -101,7 +101,8 @@ class Rewinding(WithBackups):
         for words, code, cause in (
             (["green", late], 1, "no tenant green"), (["default", late], USAGE, "cannot be replaced"), (["red"], USAGE, "files"),
             (["red", late + "x"], USAGE, "no such file"), (["red", late, early], USAGE, "one backup"),
-            (["red", late, "--from", "blue"], 1, "tenant set red --bytes"), (["red", late, "--from", "x"], 1, "default, blue, red"),
+            (["red", late, "--from", "blue"], 1, "tenant set red --bytes"),
+            (["red", late, "--from", "x"], 1, "default, blue, red"),
             (["red", early], 1, "--from default"), (["blue", damaged, "--replace"], 1, snapshot.name),
             (["red", late, "--to-time", "noon"], USAGE, "UTC"), (["red", self.scratch], 1, self.scratch),
         ):
@@ -126,7 +127,7 @@ class Moving(WithBackups):
         nodes, records = tree_of(session), keys.read()
         self.back_up("red", "--tenant", "red")
         self.shell("backup", backup := os.path.join(self.scratch, "red"), at="red")
-        self.assertFalse([each for each in Path(backup).iterdir() if b"of-blue" in each.read_bytes() or b"of-default" in each.read_bytes()])
+        self.assertNotRegex(b"".join(each.read_bytes() for each in Path(backup).iterdir()), b"of-blue|of-default")
         self.assertNotRegex(self.ask("GET", "/metrics")[1], r"\nconclave_backup_timestamp_seconds [1-9]")
 
         alone = self.node()
@@ -158,7 +159,8 @@ class Interruptions(WithBackups):
         """Returns once the first rows are in the log."""
         before = self.ensemble.zxid(self.first)
         load = subprocess.Popen([testbed.PROGRAM, "load", "red", backup, "--replace", self.admin(*self.nodes)],
-                                env=dict(os.environ, TMPDIR=self.scratch), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+                                env=dict(os.environ, TMPDIR=self.scratch), stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                text=True)
         self.addCleanup(load.wait)
         self.addCleanup(load.stdout.close)
         self.addCleanup(load.kill)
@@ -182,7 +184,8 @@ class Interruptions(WithBackups):
         self.assertIn("loaded", load.communicate()[0])
         leader.start()
         for node in self.nodes:
-            await_that(lambda node=node: len(keys_of(self, self.ports("red", node)).read(keys_only=True)) == 302, "all keys are there")
+            await_that(lambda node=node: len(keys_of(self, self.ports("red", node)).read(keys_only=True)) == 302,
+                       "all keys are there")
 
 
 class Certificates(WithServers):

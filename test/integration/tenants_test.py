@@ -13,62 +13,15 @@ import time
 import urllib.request
 from pathlib import Path
 
-import shells
+from cluster_folders import USAGE, WithServers
 from harness import tenants, testbed
-from harness.ensembles import Ensemble
 from harness.etcd.key_clients import EVERYTHING, Keys, Refused, keys_of, open_port
-from harness.tenants import QUOTA_EXCEEDED, Ports
+from harness.tenants import QUOTA_EXCEEDED
 from harness.testbed import NoSession, Session, await_that, four_letter_word
-from init_test import USAGE, WithServers
+from shared_servers import WithTenants
 
 NO_NODE, RECONFIG_DISABLED = -101, -123
 WORDS = "admn conf cons dirs dump envi gtmk hash isro mntr ruok srvr stat wchc wchp wchs".split()
-
-
-class WithTenants(testbed.TestCase):
-    def serve(self, count=1, **settings):
-        settings = {"4lw.commands.whitelist": "*", **settings}
-        self.ensemble = Ensemble(self, settings) if count > 1 else None
-        self.nodes = self.ensemble.nodes if count > 1 else [self.node(settings)]
-        open_port(*self.nodes)
-        tenants.open_ports(self.nodes, "red", "blue")
-        (self.ensemble or self.nodes[0]).start()
-        self.first = self.nodes[0]
-
-    def ports(self, name, node=None):
-        node = node or self.first
-        return node if name == "default" else Ports(node.settings, name)
-
-    def clients(self, name, node=None, **options):
-        return self.session(self.ports(name, node), **options), keys_of(self, self.ports(name, node))
-
-    def ask(self, method, target, body=None, **options):
-        return tenants.ask(self.first.settings, method, target, body, **options)
-
-    def shell(self, *words, at="default", expect=0):
-        done = shells.run(self.ports(at), *words)
-        self.assertEqual(done.code, expect, done)
-        return done.output + done.errors
-
-    def fill(self, name, node=None):
-        """The same paths and keys in each tenant, with its mark in names and values."""
-        session, keys = self.clients(name, node)
-        mark = f"mark-of-{name}"
-        for path, flags in (("/same", 0), (f"/{mark}", 0), ("/lock", 0), ("/lock/lock-", 3), (f"/{mark}-ephemeral", 1)):
-            session.must("create", path=path, data=mark.encode(), flags=flags)
-        session.must("getData", path=f"/{mark}", watch=True)
-        lease = keys.call("lease/grant", TTL=600)["ID"]
-        keys.put(b"same", mark.encode())
-        keys.put(f"/{mark}/key".encode(), mark.encode(), lease=lease)
-        return session, keys
-
-    def check_filled(self, name, node):
-        session, keys = self.clients(name, node)
-        mark = f"mark-of-{name}".encode()
-        session.must("sync", path="/")
-        self.assertEqual(session.must("getData", path="/same")["data"], mark)
-        self.assertEqual(keys.values(), {b"same": mark, b"/" + mark + b"/key": mark})
-        return keys
 
 
 class Isolation(WithTenants):
@@ -344,7 +297,8 @@ class Certificates(WithServers):
         for name in ("red", "blue"):
             self.cert("issue", "app", "--tenant", name)
         self.cert("issue", "root", "--tenant", "blue")
-        default, red, blue, blue_root = (self.cluster / f"clients/{each}/client.pem" for each in ("app", "app@red", "app@blue", "root@blue"))
+        default, red, blue, blue_root = (self.cluster / f"clients/{each}/client.pem"
+                                         for each in ("app", "app@red", "app@blue", "root@blue"))
         for credential, mark in ((red, "mark-of-red"), (blue, "mark-of-blue")):
             self.assertTrue(self.may(credential, "create", "/same", mark) and self.may(credential, "kv", "put", "same", mark))
         for words in (["get", "/same"], ["kv", "get", "same"]):
@@ -357,7 +311,8 @@ class Certificates(WithServers):
         for target in ("/v1/tenants", "/v1/backup", "/v1/status", "/v1/znodes/same?tenant=red", "/v1/znodes/?tenant=default"):
             self.assertEqual(self.get(blue_root, target)[0], 403, target)
         # A server's certificate is not from the clients' CA, and so counts as none.
-        self.assertEqual([self.get(self.cluster / self.hosts[0] / "server.pem", each)[0] for each in ("/livez", "/v1/top")], [200, 401])
+        self.assertEqual([self.get(self.cluster / self.hosts[0] / "server.pem", each)[0] for each in ("/livez", "/v1/top")],
+                         [200, 401])
         self.assertFalse(self.may(blue_root, "tenant", "set", "blue", "--bytes", "9G"))
 
         self.cert("revoke", "app", "--tenant", "blue")

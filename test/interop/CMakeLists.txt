@@ -99,7 +99,7 @@ if(TARGET conclaved)
         set_tests_properties(application-${name} PROPERTIES LABELS "application;full" PROCESSORS 2 SKIP_RETURN_CODE 77)
     endforeach()
 
-    # The same judges inside a tenant, beside a neighbor that fills its quota (harness/tenants.py).
+    # The same tests inside a tenant, beside a neighbor that fills its quota (harness/tenants.py).
     function(conclave_tenant_test name script)
         conclave_interop_test(tenant-${name} 400 ${script} ${ARGN})
         set_tests_properties(tenant-${name} PROPERTIES ENVIRONMENT CONCLAVE_TEST_TENANT=1 SKIP_RETURN_CODE 77)

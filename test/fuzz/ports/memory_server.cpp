@@ -32,7 +32,10 @@ memory_server::memory_server()
           server_,
           *this,
           *this,
-          {&admin::word_argument_size, std::bind_front(&admin::four_letter_words::answer, &words_)}
+          {&admin::word_argument_size,
+           [this](bytes_view tenant, bytes_view word, bytes_view argument, replica::instant now) {
+               return words_.answer(word, argument, now, tenant);
+           }}
       ) {
     core_.set_audit([](const std::vector<replica::audit_event>& /*events*/) {});
     view_.calls().set_audit([](const std::vector<replica::audit_event>& /*events*/) {});

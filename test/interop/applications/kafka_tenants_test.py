@@ -4,25 +4,12 @@
 Downloads the jars with Maven, and exits with 77 if Maven or a JDK is missing.
 """
 
-import os
-
 from harness import tenants
 from harness.ensembles import Ensemble
-from harness.servers import LOOPBACK
 from http_applications import await_answer
-from java_applications import Driver, JavaTest, Jvm, main, write_while_each_server_is_killed
+from java_applications import Driver, JavaTest, main, write_while_each_server_is_killed
 from kafka_artifacts import ARTIFACTS
-
-
-class Broker(Jvm):
-    """Each has the id 1, so two of them could not share a ZooKeeper."""
-
-    def __init__(self, test, servers):
-        super().__init__(test)
-        self.address = f"{LOOPBACK}:{self.port}"
-        self.launch("kafka.Kafka", self.write_file("server.properties", (
-            f"broker.id=1\nzookeeper.connect={servers}\nlisteners=PLAINTEXT://{self.address}\n"
-            f"log.dirs={os.path.join(self.directory, 'data')}\noffsets.topic.replication.factor=1\n")))
+from kafka_brokers import Broker
 
 
 class KafkaTenants(JavaTest):

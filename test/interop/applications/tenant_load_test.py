@@ -11,16 +11,16 @@ import tempfile
 import time
 from pathlib import Path
 
-import clickhouse_test
-import patroni_test
+from clickhouse_servers import CLICKHOUSE, ClickHouse
 from harness import tenants
 from harness.ensembles import Ensemble
 from harness.etcd.etcd_servers import Etcd
 from harness.servers import LOOPBACK, ZooKeeper, await_that, free_ports
 from http_applications import await_answer
-from java_applications import Driver, JavaTest, main
+from java_applications import SKIPPED, Driver, JavaTest, main
 from kafka_artifacts import ARTIFACTS
-from kafka_tenants_test import Broker
+from kafka_brokers import Broker
+from patroni_clusters import POSTGRES_PROGRAMS, Cluster, quietly
 
 
 class TenantLoad(JavaTest):
@@ -40,7 +40,6 @@ class TenantLoad(JavaTest):
         self.ensemble.await_all_serve()
 
     def test_each_continues_with_its_data(self):
-        patroni_test.SCRATCH = self.scratch
         self.ensemble = Ensemble.of_program(self, self.program, self.scratch)
         tenants.open_ports(self.ensemble.nodes)
         self.ensemble.start()
@@ -50,10 +49,11 @@ class TenantLoad(JavaTest):
             self.addCleanup(source.kill)
             source.start()
 
-        house = clickhouse_test.ClickHouse("one", tempfile.mkdtemp(dir=self.scratch) + "/one", free_ports(3), [sources["clickhouse"].port])
+        house = ClickHouse("one", tempfile.mkdtemp(dir=self.scratch) + "/one", free_ports(3), [sources["clickhouse"].port])
         self.addCleanup(house.kill)
         house.start()
-        house.ask("create table events (day Date, number UInt64) engine = ReplicatedMergeTree('/events', 'one', day, number, 8192)")
+        house.ask("create table events (day Date, number UInt64) "
+                  "engine = ReplicatedMergeTree('/events', 'one', day, number, 8192)")
 
         def insert(number):
             await_that(lambda: house.answers(f"insert into events values ('2020-01-01', {number})", ""), "a row is inserted")
@@ -66,14 +66,14 @@ class TenantLoad(JavaTest):
 
         directory = self.enterContext(tempfile.TemporaryDirectory(prefix="patroni-", ignore_cleanup_errors=True))
         os.chmod(directory, 0o755)
-        postgres = patroni_test.Cluster({"etcd3": {"hosts": [f"{LOOPBACK}:{sources['patroni'].port}"]}}, directory)
+        postgres = Cluster({"etcd3": {"hosts": [f"{LOOPBACK}:{sources['patroni'].port}"]}}, directory, self.scratch)
         self.addCleanup(postgres.kill)
         postgres.start()
 
         def write_all(number):
             insert(number)
             await_answer(lambda: client.write(f"record-{number}") or True, "Kafka takes a record and a quota")
-            await_that(lambda: patroni_test.quietly(lambda: postgres.write(postgres.nodes[postgres.await_whole()]) or True), "a write")
+            await_that(lambda: quietly(lambda: postgres.write(postgres.nodes[postgres.await_whole()]) or True), "a write")
 
         write_all(0)
         for name, source in sources.items():
@@ -99,7 +99,7 @@ class TenantLoad(JavaTest):
 
 
 if __name__ == "__main__":
-    if not (os.path.exists(clickhouse_test.CLICKHOUSE) and shutil.which("patroni") and patroni_test.POSTGRES_PROGRAMS):
+    if not (os.path.exists(CLICKHOUSE) and shutil.which("patroni") and POSTGRES_PROGRAMS):
         print("skipped: clickhouse-server, patroni or postgresql is not installed")
-        raise SystemExit(clickhouse_test.SKIPPED)
+        raise SystemExit(SKIPPED)
     main(__doc__, "kafka", ARTIFACTS)

@@ -55,7 +55,8 @@ class ApiServer:
     def stored(self):
         with self.open(CONFIG_MAPS) as answer:
             listed = json.load(answer)
-        return {each["metadata"]["name"]: each["data"]["owner"] for each in listed["items"]}, listed["metadata"]["resourceVersion"]
+        owners = {each["metadata"]["name"]: each["data"]["owner"] for each in listed["items"]}
+        return owners, listed["metadata"]["resourceVersion"]
 
 
 class ControlPlanes(testbed.TestCase):

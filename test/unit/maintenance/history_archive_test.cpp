@@ -67,7 +67,10 @@ TEST_CASE("history archive: the version says whether keys may be in it", "[archi
     const bytes with_keys = archive_of(1, history_content::changes_of_keys);
     CHECK(with_keys.substr(0, version_end) == bytes{"CONCHIST\0\0\0\2", version_end});
     CHECK(read(with_keys).entries == std::vector{entry_at(1)});
-    const auto later = read(archive_of(1, history_content{3}));
+    const bytes with_tenants = archive_of(1, history_content::changes_of_tenants);
+    CHECK(with_tenants.substr(0, version_end) == bytes{"CONCHIST\0\0\0\3", version_end});
+    CHECK(read(with_tenants).entries == std::vector{entry_at(1)});
+    const auto later = read(archive_of(1, history_content{4}));
     REQUIRE_FALSE(later.totals);
     CHECK_THAT(later.totals.error(), Catch::Matchers::Contains("later version"));
 }
