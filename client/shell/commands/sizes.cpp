@@ -5,6 +5,7 @@
 #include "common/network/url.hpp"
 
 #include <conclave/shell_word.hpp>
+#include <conclave/tenant.hpp>
 
 #include <fmt/format.h>
 
