@@ -13,7 +13,7 @@ except ImportError:
     sys.exit(77)
 
 CONF = ROOT / "conf"
-PLAIN_TYPES = {"str": str, "int": int, "bool": bool, "object": object}
+PLAIN_TYPES = {"str": str, "bytes": str, "int": int, "bool": bool, "object": object}
 
 
 def problems(kind, value, place):
