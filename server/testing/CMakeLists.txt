@@ -5,6 +5,6 @@ add_library(Conclave::testing ALIAS conclave-testing)
 conclave_public_headers(conclave-testing)
 
 # Makefiles name the installed archives one by one, so modules that are newer than those names have no archive.
-foreach(module IN ITEMS core zookeeper-service etcd-service entries)
+foreach(module IN ITEMS core zookeeper-service etcd-service entries tenants)
     target_sources(conclave-testing PRIVATE $<TARGET_OBJECTS:conclave-${module}>)
 endforeach()
