@@ -84,7 +84,7 @@ private:
         host_.view().calls().on_gone(gone, now());
     }
 
-    [[nodiscard]] std::shared_ptr<const bytes> metrics() override {
+    [[nodiscard]] std::shared_ptr<const bytes> metrics(std::uint32_t /*connection*/) override {
         return std::make_shared<const bytes>("a 1\n");
     }
 
