@@ -96,7 +96,7 @@ public:
             },
             token,
             claim_,
-            steps
+            client::transaction{steps}
         );
     }
 
