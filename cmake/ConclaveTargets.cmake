@@ -5,6 +5,9 @@ if(PROJECT_IS_TOP_LEVEL)
     target_compile_options(conclave-warnings INTERFACE
         -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wnon-virtual-dtor -Woverloaded-virtual
         $<$<BOOL:${CONCLAVE_WARNINGS_AS_ERRORS}>:-Werror>)
+    if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 22)
+        target_compile_options(conclave-warnings INTERFACE -Wno-c2y-extensions) # each TEST_CASE of Catch2 uses __COUNTER__
+    endif()
 endif()
 
 # conclave_library(NAME [FOLDERS folder...] USES target...)
