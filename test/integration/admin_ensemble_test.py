@@ -279,7 +279,9 @@ class Leaders(WithEnsemble):
         body = {"server_id": self.id_of(follower)}
         self.assertEqual(ask(leader.admin_port, "/v1/leadership", "POST", body)[0], 401)
         for unfit in (77, self.id_of(leader)):
-            self.assertEqual(ask(asked.admin_port, "/v1/leadership", "POST", {"server_id": unfit}, OPERATOR)[0], 409)
+            status, answer = ask(asked.admin_port, "/v1/leadership", "POST", {"server_id": unfit}, OPERATOR)[:2]
+            self.assertEqual(status, 409)
+            self.assertNotIn("older release", str(answer))
         for no_id in ("x", 2**63 + self.id_of(follower)):
             self.assertEqual(ask(leader.admin_port, "/v1/leadership", "POST", {"server_id": no_id}, OPERATOR)[0], 400)
         session = self.session(follower)

@@ -217,9 +217,10 @@ bool replica::hand_over(server_id to, instant now) {
     if (!place.is_following || port_.version_of(place.leader) < peer_version_of_operators) {
         return port_.begin_hand_over(to);
     }
-    const zab::member* const next = members().find(to);
+    // The leader does not answer, so what it would decline is declined here.
+    const bool is_up = to == self() || shared_.link_versions.contains(to);
     const bool may_lead =
-        to == server_id{} || (next != nullptr && next->is_voter && to != place.leader);
+        to == server_id{} || (is_up && members().is_electable(to) && to != place.leader);
     if (may_lead) {
         port_.send(place.leader, encode_message(hand_over_message{place.current, to}));
     }

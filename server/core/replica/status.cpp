@@ -49,6 +49,8 @@ ensemble_status replica::current_ensemble_status() const {
     told.awaits_vote = !is_alone() && seat != nullptr && seat->is_voter &&
                        seat->storage != shared_.configured.storage;
     told.is_joint = shared_.core->members().is_joint;
+    told.has_older_leader =
+        port_.version_of(told.leader).value_or(peer_version_max) < peer_version_of_operators;
     told.membership_version = shared_.core->members().version();
     told.quarantine = shared_.core->quarantine();
     told.second_ensemble = second_ensemble_.worst(shared_.now.monotonic).sentence;

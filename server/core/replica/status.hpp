@@ -111,6 +111,8 @@ struct ensemble_status {
     bool is_voter = true;
     bool awaits_vote = false; ///< it is a voter, but the ensemble has not admitted its disk yet
     bool is_joint = false;    ///< a change of the membership is under way
+    /// Its leader's release takes the requests of operators only at its own admin endpoint.
+    bool has_older_leader = false;
     zxid membership_version;
     bytes quarantine;      ///< why it takes part in nothing any more; empty if it does
     bytes second_ensemble; ///< a sentence about a member with other data; empty if there is none

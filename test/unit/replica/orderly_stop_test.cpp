@@ -106,4 +106,33 @@ TEST_CASE("orderly stop: a new leader that serves no clients answers first", "[r
     CHECK(servers[next].log_of(client).closed);
 }
 
+TEST_CASE("hand-over: a follower passes on only what the leader can do", "[replica][stop]") {
+    replica_ensemble servers{3};
+    const std::uint32_t leader = start_and_elect(servers);
+    const std::uint32_t asked = leader % 3 + 1;
+    const std::uint32_t down = asked % 3 + 1;
+    servers.crash(down);
+    servers.settle();
+    const auto hand_over_to = [&](std::uint32_t id) {
+        return servers[asked].server().hand_over(server_id{id}, servers[asked].now());
+    };
+
+    CHECK_FALSE(servers[asked].server().current_ensemble_status().has_older_leader);
+    CHECK_FALSE(hand_over_to(down));
+    CHECK_FALSE(hand_over_to(leader));
+    REQUIRE(hand_over_to(asked));
+    servers.run_for(std::chrono::seconds{1});
+    CHECK(servers.leader() == asked);
+}
+
+TEST_CASE("hand-over: a follower does not ask a leader of an older release", "[replica][stop]") {
+    replica_ensemble servers{3};
+    const std::uint32_t leader = start_and_elect(servers);
+    auto& follower = servers[leader % 3 + 1];
+    follower.server().on_link_up(server_id{leader}, follower.now(), replica::peer_version_min);
+
+    CHECK(follower.server().current_ensemble_status().has_older_leader);
+    CHECK_FALSE(follower.server().hand_over(server_id{}, follower.now()));
+}
+
 } // namespace conclave::test

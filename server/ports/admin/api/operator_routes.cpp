@@ -21,8 +21,8 @@ constexpr std::size_t body_size_max = std::size_t{64} << 10U;
 struct outcome {
     bool is_done = false;
     bool is_known = true; ///< the session exists
-    server_id self;
     server_id leader;
+    bool has_older_leader = false;
 };
 
 void refuse(const routed_request& asked, const outcome& told, bytes_view why) {
@@ -31,14 +31,16 @@ void refuse(const routed_request& asked, const outcome& told, bytes_view why) {
             409, "this request needs a leader, and there is none now: see /v1/why/no-leader"
         ));
     }
-    const bytes advice =
-        told.leader == told.self
-            ? ""
-            : fmt::format(
-                  "; or the leader, server {}, has an older release: send the request there",
-                  told.leader.value
-              );
-    asked.exchange->respond(problem(409, bytes{why} + advice));
+    if (told.has_older_leader) {
+        return asked.exchange->respond(problem(
+            409,
+            fmt::format(
+                "the leader, server {}, has an older release: send the request there",
+                told.leader.value
+            )
+        ));
+    }
+    asked.exchange->respond(problem(409, bytes{why}));
 }
 
 // ---- sessions ----
@@ -90,7 +92,7 @@ void end_session(const route_context& context, const routed_request& asked) {
         [id = *id](server_view& view, replica::instant now) {
             const replica::ensemble_status known = view.server().current_ensemble_status();
             const bool exists = view.zookeeper().sessions().find(id) != nullptr;
-            return outcome{view.end_session(id, now), exists, known.self, known.leader};
+            return outcome{view.end_session(id, now), exists, known.leader, known.has_older_leader};
         },
         [asked, &context, id = *id](const outcome& told) {
             if (told.is_done) {
@@ -130,7 +132,10 @@ void hand_over(const route_context& context, const routed_request& asked) {
             const replica::ensemble_status known = view.server().current_ensemble_status();
             const bool is_any = to == server_id{0} && view.server().members().find(to) == nullptr;
             return outcome{
-                view.hand_over(is_any ? server_id{} : to, now), true, known.self, known.leader};
+                view.hand_over(is_any ? server_id{} : to, now),
+                true,
+                known.leader,
+                known.has_older_leader};
         },
         [asked, &context, to](const outcome& told) {
             note(
