@@ -150,6 +150,10 @@ public final class Patch {
         replaceCalls(open(CURATOR + "framework.recipes.leader.TestLeaderLatch$15").getDeclaredMethod("isLeader"), Map.of(
                 "countDown", "external.Races.elected = $0;",
                 "incrementAndGet", "{ $_ = $proceed($$); external.Races.elected.countDown(); }"));
+        // The fixture starts its client before it adds the listener that must see the connection.
+        CtMethod setup = method(CURATOR + "framework.imps.TestEnabledSessionExpiredState", "setup");
+        replaceCalls(setup, Map.of("start", "{}"));
+        setup.insertAfter("client.start();");
         replaceCalls(method(CURATOR + "TestRetryLoop", "testRetryForeverWithSessionFailed"),
                 Map.of("getZooKeeper", "$_ = external.Races.keepFirst($proceed($$));"));
         replaceCalls(method(CURATOR + "framework.recipes.shared.TestSharedCount",
