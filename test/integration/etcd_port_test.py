@@ -65,7 +65,7 @@ class Etcdctl(EtcdPort):
         member = etcdctl(port, "member", "list").split(",")[0]
         with urllib.request.urlopen(f"http://{LOOPBACK}:{port}/metrics") as page:
             lines = page.read().decode().splitlines()
-        for line in ('etcd_server_version{server_version="3.7.4"} 1', f'etcd_server_id{{server_id="{member}"}} 1',
+        for line in ('etcd_server_version{server_version="3.7.5"} 1', f'etcd_server_id{{server_id="{member}"}} 1',
                      "etcd_server_has_leader 1", "etcd_server_is_leader 1", "etcd_server_is_learner 0",
                      "# TYPE etcd_mvcc_put_total counter", "etcd_mvcc_put_total 2", "etcd_debugging_mvcc_keys_total 2",
                      "etcd_debugging_mvcc_current_revision 3", "etcd_server_quota_backend_bytes 2147483648"):
@@ -76,7 +76,7 @@ class Etcdctl(EtcdPort):
 
     def test_a_url_as_authority_is_accepted_and_malformed_fields_are_not(self):
         _, port = self.serve()
-        self.assertIn("3.7.4", etcdctl(port, "endpoint", "status"))
+        self.assertIn("3.7.5", etcdctl(port, "endpoint", "status"))
         for name, value in ((b":path", b"/health"), (b"token", b"a\nb"), (b"Token", b"a"), (b"", b"a")):
             client = self.client(port)
             client.begin_call(1, b"/etcdserverpb.KV/Range", field(name, value))

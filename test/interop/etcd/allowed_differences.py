@@ -33,7 +33,7 @@ DIFFERENCES = {
     "status": Allowed(
         "conclaved announces the release of etcd whose API it serves, and has sizes and log positions of its own",
         etcd=[{"status": 200}, {"version": "3.4.23", **STATUS}],
-        conclave=[{"status": 200}, {"version": "3.7.4", **STATUS}],
+        conclave=[{"status": 200}, {"version": "3.7.5", **STATUS}],
     ),
     "health": Allowed(
         "etcd 3.5 adds a reason",
@@ -44,7 +44,7 @@ DIFFERENCES = {
         "conclaved announces the release of etcd whose API it serves",
         etcd=[{"status": 200, "type": "application/json"}, {"etcdserver": "3.4.23", "etcdcluster": "3.4.0"}],
         conclave=[{"status": 200, "type": "application/json"},
-                  {"etcdserver": "3.7.4", "etcdcluster": "3.7.0", "storage": "3.7.0"}],
+                  {"etcdserver": "3.7.5", "etcdcluster": "3.7.0", "storage": "3.7.0"}],
     ),
     "probes": Allowed(
         "etcd has them since 3.5.11",

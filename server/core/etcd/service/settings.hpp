@@ -13,7 +13,7 @@ namespace conclave::etcd {
 
 /// The newest release of etcd whose calls are all served. Clients refuse a server by this number,
 /// or choose features by it.
-inline constexpr bytes_view default_version = "3.7.4";
+inline constexpr bytes_view default_version = "3.7.5";
 
 /// Returns the size of the store as clients and metrics show it. etcd's file is never empty, so its
 /// tools divide by this number.
