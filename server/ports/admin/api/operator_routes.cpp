@@ -148,7 +148,9 @@ void hand_over(const route_context& context, const routed_request& asked) {
             );
             if (!told.is_done) {
                 return refuse(
-                    asked, told, "no such voter is connected, or another handover is in progress"
+                    asked,
+                    told,
+                    "no such voter is connected to this server, or another handover is in progress"
                 );
             }
             respond_json(asked, {{"status", "handing over"}}, 202);
