@@ -158,6 +158,22 @@ class LeaderLeftAlone(testbed.TestCase):
         moved.must("create", path="/moved", data=b"")
 
 
+class BehindProxies(testbed.TestCase):
+
+    def test_a_link_that_stays_open_but_carries_nothing_to_the_leader_is_replaced(self):
+        ensemble = Ensemble(self, {"4lw.commands.whitelist": "*"}, is_divisible=True).start()
+        leader = ensemble.leader()
+        follower = ensemble.followers(leader)[0]
+        links_before = follower.log().count("peer link up")
+        ensemble.network.wedge(ensemble.nodes.index(follower), ensemble.nodes.index(leader))
+        await_that(lambda: follower.log().count("peer link up") > links_before, "the follower has a new link")
+        self.assertEqual(leader.log().count("nothing has arrived for 10000 ms"), 1)
+
+        self.session(leader).must("create", path="/later", data=b"")
+        node_count = metrics(leader)["zk_znode_count"]
+        await_that(lambda: f"zk_znode_count\t{node_count}\n" in word(follower, "mntr"), "the follower has the new node")
+
+
 class WaitingForHistory(testbed.TestCase):
 
     def test_a_client_that_has_seen_more_is_refused_but_not_at_once(self):

@@ -22,6 +22,7 @@ class Passage:
         self.pairs = ((dialer, dialed), (dialed, dialer))
         self.unsent = {pair: b"" for pair in self.pairs}
         self.has_ended = {pair: False for pair in self.pairs}
+        self.wedged = set()     # directions that never carry anything again
 
 
 class Network:
@@ -91,6 +92,13 @@ class Network:
                     with contextlib.suppress(OSError):
                         passage.ends[other].shutdown(socket.SHUT_RDWR)
 
+    def wedge(self, sender, receiver):
+        """The present connection stays open, but never passes on what the one says to the other. A new one works."""
+        with self.lock:
+            for passage in self.passages:
+                passage.wedged.add((sender, receiver))
+        self.wake()
+
     def heal(self, reset=False):
         """Everything passes again: first what was held, unless `reset`, which ends connections that were held up."""
         with self.lock:
@@ -159,7 +167,7 @@ class Network:
             other = next(each for each in passage.ends if each != server)
             outgoing, incoming = (server, other), (other, server)
             events = 0
-            if outgoing not in self.held and not passage.unsent[outgoing] and not passage.has_ended[outgoing]:
+            if outgoing not in self.held | passage.wedged and not passage.unsent[outgoing] and not passage.has_ended[outgoing]:
                 events |= selectors.EVENT_READ
             if passage.unsent[incoming] and incoming not in self.held:
                 events |= selectors.EVENT_WRITE
@@ -190,7 +198,7 @@ class Network:
             self.end(passage)
 
     def receive(self, passage, pair):
-        if pair in self.held or passage.unsent[pair] or passage.has_ended[pair]:
+        if pair in self.held | passage.wedged or passage.unsent[pair] or passage.has_ended[pair]:
             return
         try:
             data = passage.ends[pair[0]].recv(CHUNK)

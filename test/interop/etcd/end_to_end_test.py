@@ -32,7 +32,8 @@ PACKAGES = ("e2e", "common")
 ISOLATED = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c", 'ip link set lo up && "$@"', "sh"]
 PARALLEL_COUNT = 4  # most of the time of a test is waiting
 RUN_ALONE = re.compile("WatchDelay|_Large$")  # they measure delays, or start 1,000 processes
-CUTS_FIRST_MEMBER_OFF = re.compile("TestHTTP(Health|LivezReadyz)Handler$")
+# TestPeerStreamReadTimeout cuts off the follower. That is the first member, because the higher id wins the first election.
+CUTS_FIRST_MEMBER_OFF = re.compile("Test(HTTP(Health|LivezReadyz)Handler|PeerStreamReadTimeout)$")
 TIMEOUT_S = 600
 FAILURE_TIMEOUT_S = 120  # some of the tests that fail wait for a line in the log without end
 RESULT_LINE = re.compile(r"^\s*--- (PASS|FAIL|SKIP): (\S+) \(", re.MULTILINE)

@@ -61,6 +61,7 @@ inline net::peer_limits quick_limits() {
     limits.resolve_timeout = std::chrono::hours{1};
     limits.connect_timeout = std::chrono::hours{1};
     limits.vanished_timeout = std::chrono::hours{1};
+    limits.silence_timeout = std::chrono::hours{1};
     limits.complaint_interval = std::chrono::hours{1};
     limits.absence_patience = std::chrono::hours{1};
     limits.dial_pause_min = std::chrono::milliseconds{5};

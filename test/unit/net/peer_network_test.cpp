@@ -32,6 +32,22 @@ TEST_CASE("peer network: one dials and both have the link", "[net][peer]") {
     CHECK(one.with(two).frames.front() == "to one");
 }
 
+TEST_CASE("peer network: a link on which nothing arrives is replaced", "[net][peer]") {
+    event_loop loop;
+    net::peer_limits impatient = quick_limits();
+    impatient.silence_timeout = 50ms;
+    peer_server one{loop, 1, impatient};
+    peer_server two{loop, 2};
+    one.start();
+    two.start();
+    one.react_to_up = [&](server_id, net::link_generation) {
+        one.send(two, "no sign of life");
+    };
+    one.dial({&two});
+    REQUIRE(loop.await([&] { return one.with(two).ups >= 2; }));
+    CHECK(one.with(two).losses.front() == net::link_loss::timed_out);
+}
+
 TEST_CASE("peer network: when both dial at once exactly one connection stays", "[net][peer]") {
     event_loop loop;
     for (int round = 0; round < 30; ++round) {

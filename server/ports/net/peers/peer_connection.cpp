@@ -92,6 +92,27 @@ void peer_connection::on_deadline() {
     }
 }
 
+/// A proxy can keep a connection open that carries nothing any more, so TCP never ends it. The time
+/// is counted in steps, so that a pause of this process counts as one step at most.
+void peer_connection::watch_for_silence(int silent_step_count) {
+    constexpr int step_count = 5;
+    if (silent_step_count == step_count) {
+        return fail(
+            {peer_failure::kind::ended,
+             link_loss::timed_out,
+             fmt::format("nothing has arrived for {} ms", limits_.silence_timeout.count())}
+        );
+    }
+    deadline_.expires_after(limits_.silence_timeout / step_count);
+    deadline_.async_wait([self = shared_from_this(),
+                          silent_step_count,
+                          before = traffic_.octets_in](error_code cancelled) {
+        if (!cancelled && self->phase_ == phase::open) {
+            self->watch_for_silence(self->traffic_.octets_in == before ? silent_step_count + 1 : 0);
+        }
+    });
+}
+
 server_id peer_connection::peer() const {
     return handshake_.peer() ? handshake_.peer()->server : dialed_;
 }
@@ -251,7 +272,7 @@ std::optional<peer_refusal> peer_connection::objection_to_identity() const {
 
 void peer_connection::become_open() {
     phase_ = phase::open;
-    deadline_.cancel();
+    watch_for_silence(0);
     reader_.raise_limit(limits_.frame_size_max);
     owner_->on_open(shared_from_this());
 }

@@ -139,6 +139,7 @@ private:
     void on_started(error_code failed);
     void wait_for_handshake();
     void on_deadline();
+    void watch_for_silence(int silent_step_count);
 
     // Input.
     void read();

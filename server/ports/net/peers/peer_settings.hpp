@@ -60,6 +60,8 @@ struct peer_limits {
     std::chrono::milliseconds dial_pause_max{1'000};
     /// Without an acknowledgement from the other host, after which it is taken to have vanished.
     std::chrono::milliseconds vanished_timeout{5'000};
+    /// Without any input, after which a link ends. Servers send a report twice a second.
+    std::chrono::milliseconds silence_timeout{10'000};
     /// How long the same complaint about the same peer is not logged again.
     std::chrono::milliseconds complaint_interval{10'000};
     /// How long a known server may be away before that is a warning, as it is while one after the
