@@ -13,6 +13,8 @@
 #include "server/tools/maintenance/progress.hpp"
 #include "server/tools/maintenance/temporary_directory.hpp"
 
+#include <conclave/output.hpp>
+
 #include <fmt/format.h>
 
 #include <thread>
