@@ -65,4 +65,4 @@ class Commands:
         text = re.sub(r'("?(raft_?term|raft_?index|raftAppliedIndex|dbSize|dbSizeInUse)"?\s*:\s*)\d+', r"\1N", text, flags=re.I)
         text = re.sub(r"remaining\(\d+s\)|(?<=took = )[\w.µ]+|(?<=\"took\":\")[\w.µ]+|(?<=\"ttl\":)\d+", "TIME", text)
         text = re.sub(r"(?<=PORT, )\d+$", "HASH", text)
-        return re.sub(r"3\.(4\.23|7\.4)", "VERSION", text)
+        return re.sub(r"3\.(4\.23|7\.5)", "VERSION", text)
