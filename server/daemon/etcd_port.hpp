@@ -1,6 +1,7 @@
 /// The port for etcd clients, with the workers that its calls need.
 #pragma once
 
+#include "server/configuration/configuration.hpp"
 #include "server/daemon/console_calls.hpp"
 #include "server/daemon/etcd_snapshots.hpp"
 #include "server/ports/admin/view/server_view.hpp"

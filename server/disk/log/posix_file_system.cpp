@@ -1,5 +1,6 @@
 #include "server/disk/log/posix_file_system.hpp"
 
+#include "server/disk/log/prior_content.hpp"
 #include "server/disk/log/segment_format.hpp"
 #include "server/disk/pacing/paced_removal.hpp"
 #include "server/system/ownership/inherited_owner.hpp"

@@ -10,6 +10,8 @@
 #include "server/tools/maintenance/progress.hpp"
 #include "server/tools/maintenance/times.hpp"
 
+#include <conclave/output.hpp>
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
