@@ -31,9 +31,10 @@ void link_monitor::on_tick() {
 
 void link_monitor::on_arrival(server_id from, std::size_t size, time_point waited) {
     const time_point period = shared_.core->grace() / 2;
-    const std::optional<link_rate_message> full = survey_.on_arrival(from, size, waited, period);
+    const std::optional<link_rate_message> measured =
+        survey_.on_arrival(from, size, waited, period);
     // A starved or busy process reads slowly on any link.
-    if (!full || !shared_.is_serving() || pauses.paused_time() >= period ||
+    if (!measured || !shared_.is_serving() || pauses.paused_time() >= period ||
         is_busy(shared_.profile.report(shared_.now.monotonic))) {
         return;
     }
@@ -42,7 +43,7 @@ void link_monitor::on_arrival(server_id from, std::size_t size, time_point waite
         survey_.begin_if_due();
     }
     if (survey_.is_under_way()) {
-        report_link_rate(*full);
+        report_link_rate(*measured);
     }
 }
 

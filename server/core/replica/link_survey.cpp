@@ -95,13 +95,13 @@ link_survey::on_arrival(server_id from, std::size_t size, time_point waited, tim
     if (found == links_.end()) {
         return std::nullopt;
     }
-    const std::optional<full_link> full =
+    const std::optional<full_link> filled =
         found->second.arrivals.on_arrival(size, waited, period, host_.time_of_input().monotonic);
     // No survey could find a link that is enough faster to replace a leader.
-    if (!full || full->capacity >= rate_max / 4) {
+    if (!filled || filled->capacity >= rate_max / 4) {
         return std::nullopt;
     }
-    return link_rate_message{from, full->capacity, full->load};
+    return link_rate_message{from, filled->capacity, filled->load};
 }
 
 time_point link_survey::message_time(server_id from) const {

@@ -526,7 +526,7 @@ TEST_CASE(
         }
         REQUIRE_FALSE(log.thread.submit(
             entry(id, bytes(size, 'x')),
-            [&, id, cost, told = log.heard.expect(id)](std::error_code error, std::uint64_t at) {
+            [&, cost, told = log.heard.expect(id)](std::error_code error, std::uint64_t at) {
                 {
                     const std::lock_guard lock{mutex};
                     in_flight -= cost;

@@ -33,10 +33,10 @@ void create_with_pages_of_machine(const std::filesystem::path& directory) {
 } // namespace
 
 TEST_CASE("environment: a new file has the same bytes on machines with any page size", "[store]") {
-    const auto file_for = [](long page_size) {
+    const auto file_for = [](long reported_size) {
         constexpr std::size_t map_size = std::size_t{16} << 20;
         const temporary_directory here;
-        const reported_page_size pages{page_size};
+        const reported_page_size pages{reported_size};
         REQUIRE(environment::create(here.path(), map_size, environment::syncing::every_commit));
         const auto opened = environment::open(here.path(), map_size);
         REQUIRE(opened);

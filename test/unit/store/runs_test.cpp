@@ -334,7 +334,7 @@ TEST_CASE("runs: damage is reported and never gives the older value", "[store][r
     }
     SECTION("the hashes, or the list") {
         const bytes name = GENERATE(bytes("~h\0\0\0\0\0\0\0\0", 10), bytes{"~runs"});
-        const std::size_t offset = GENERATE(1, 20);
+        const std::size_t offset = GENERATE(1U, 20U);
         content.at(content.rfind(name) + offset) ^= 1;
         write_file(test.file(), content);
         const auto opened = checkpoint_store::open(test.settings());
