@@ -166,6 +166,7 @@ class BehindProxies(testbed.TestCase):
         follower = ensemble.followers(leader)[0]
         links_before = follower.log().count("peer link up")
         ensemble.network.wedge(ensemble.nodes.index(follower), ensemble.nodes.index(leader))
+        leader.await_log("nothing has arrived for 10000 ms")
         await_that(lambda: follower.log().count("peer link up") > links_before, "the follower has a new link")
         self.assertEqual(leader.log().count("nothing has arrived for 10000 ms"), 1)
 
