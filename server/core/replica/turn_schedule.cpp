@@ -6,6 +6,16 @@
 
 namespace conclave::replica {
 
+// ---- connections ----
+
+/// Steps count from the start of the round, so a connection loses nothing by waiting for its turn
+/// while debts are repaid. It saves at most one turn, however long the round lasts.
+void turn_schedule::charge(account& to, std::size_t steps) {
+    const auto waited = std::min<std::uint64_t>(clock_ - round_start_, limits_.connection_steps);
+    to.busy_until = std::max(to.busy_until, clock_ - waited) + steps;
+    latest_ = std::max(latest_, to.busy_until);
+}
+
 // ---- waiting ----
 
 void turn_schedule::move(account& which, account::wait to) {
@@ -151,12 +161,18 @@ std::optional<time_point> turn_schedule::next_deadline(time_point now) const {
 
 void turn_schedule::end_batch(double pressure) {
     constexpr unsigned idle_count_max = 16;
+    // All connections earn the single steps of a round. If these alone fill the batches, the round
+    // never ends and the shares become unequal. A slower pace would hold back light connections.
+    constexpr unsigned full_count_per_step = 4;
     // If all that want to work are in debt, the rounds pass faster and faster.
-    const bool is_idle_round = batch_steps_ == 0 && clock_ == round_start_;
+    const bool is_idle_round = batch_steps_ == 0 && full_count_ == 0;
     idle_count_ = is_idle_round ? std::min(idle_count_ + 1, idle_count_max) : 0;
     if (batch_steps_ >= batch_size()) {
-        ++clock_; // keeps light connections going, however long the round lasts
+        if (++full_count_ % full_count_per_step == 0) {
+            ++clock_; // keeps light connections going, however long the round lasts
+        }
     } else {
+        full_count_ = 0;
         // Those single steps are part of the round: only connections in debt could use more.
         clock_ = round_start_ =
             std::max(clock_ + 1, round_start_ + (limits_.connection_steps << idle_count_));

@@ -77,10 +77,7 @@ public:
     }
 
     /// The connection has caused steps outside of its turn.
-    void charge(account& to, std::size_t steps) {
-        to.busy_until = std::max(to.busy_until, clock_) + steps;
-        latest_ = std::max(latest_, to.busy_until);
-    }
+    void charge(account& to, std::size_t steps);
 
     // ---- waiting ----
 
@@ -238,6 +235,7 @@ private:
     std::uint64_t clock_ = 0;       ///< a connection may work up to `connection_steps` beyond it
     std::uint64_t round_start_ = 0; ///< the clock when this round began
     std::uint64_t latest_ = 0;      ///< the highest `busy_until`
+    std::uint64_t full_count_ = 0;  ///< of the batches in this round
     std::uint64_t batch_ = 1;
     std::size_t batch_steps_ = 0;
     std::size_t light_batch_steps_ = 0; ///< a part of them: many may be light, or only look so

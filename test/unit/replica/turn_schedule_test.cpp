@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+#include <algorithm>
+
 namespace conclave::replica {
 
 namespace {
@@ -91,7 +93,7 @@ TEST_CASE("turns: many turns that begin with one step cannot overfill a batch", 
 }
 
 TEST_CASE("turns: debt passes by one turn in a round of many full batches", "[turns]") {
-    const int full_count = GENERATE(0, 1, 50, 99);
+    const int full_count = GENERATE(0, 1, 50, 99, 399);
     const std::size_t last_steps = GENERATE(0U, 1U);
     turn_schedule schedule{hundred_steps};
     account debtor;
@@ -111,13 +113,31 @@ TEST_CASE("turns: a round of more batches than steps takes no allowance back", "
     turn_schedule schedule{hundred_steps};
     account debtor;
     schedule.spend(debtor, 200);
-    for (int count = 0; count < 150; ++count) {
+    for (int count = 0; count < 600; ++count) {
         account greedy;
         schedule.spend(greedy, 200);
         schedule.end_batch(0);
     }
     schedule.end_batch(0);
     CHECK(schedule.allowance(debtor) == 51);
+}
+
+TEST_CASE("turns: many busy connections get as many steps as one with long requests", "[turns]") {
+    const std::size_t busy_count = GENERATE(2U, 100U, 250U, 500U);
+    turn_schedule schedule{hundred_steps};
+    std::vector<account> all(1 + busy_count);
+    std::vector<std::size_t> steps(all.size());
+    while (steps.front() < 20'000) {
+        for (std::size_t index = 0; index < all.size(); ++index) {
+            const std::size_t cost = index == 0 ? 1000 : 1;
+            for (; schedule.allowance(all[index]) != 0; steps[index] += cost) {
+                schedule.spend(all[index], cost);
+            }
+        }
+        schedule.end_batch(0);
+    }
+    CHECK(std::ranges::min(steps) >= 18'000);
+    CHECK(std::ranges::max(steps) <= 20'000);
 }
 
 TEST_CASE("turns: pauses grow with the pressure and the size of the writes", "[turns]") {
