@@ -53,6 +53,9 @@ net::peer_network_settings make_peer_settings(
     made.mark = configured.named.mark;
     made.listen_attempt_count_max = configured.election_port_bind_retry;
     made.limits.handshake_count_max = plan_descriptors(configured).peer_handshake_count_max;
+    // The end of a link also ends the wait for a leader that has only paused.
+    made.limits.silence_timeout =
+        std::max(made.limits.silence_timeout, 2 * configured.core.election_timeout);
     // A message may hold a batch and one entry more than fits.
     made.limits.frame_size_max += 2 * configured.network.limits.frame_size_max;
     return made;

@@ -7,7 +7,7 @@ Without a quorum, in read-only mode (zookeeper-protocol 2.5, 11.1), and as a lea
 import time
 
 from harness import testbed
-from harness.ensembles import Ensemble
+from harness.ensembles import ELECTION_TIMEOUT_MS, Ensemble
 from harness.testbed import await_that, connects, four_letter_word, main, metrics
 
 NOT_READ_ONLY = -119
@@ -166,9 +166,9 @@ class BehindProxies(testbed.TestCase):
         follower = ensemble.followers(leader)[0]
         links_before = follower.log().count("peer link up")
         ensemble.network.wedge(ensemble.nodes.index(follower), ensemble.nodes.index(leader))
-        leader.await_log("nothing has arrived for 10000 ms")
+        leader.await_log(f"nothing has arrived for {2 * ELECTION_TIMEOUT_MS} ms")
         await_that(lambda: follower.log().count("peer link up") > links_before, "the follower has a new link")
-        self.assertEqual(leader.log().count("nothing has arrived for 10000 ms"), 1)
+        self.assertEqual(leader.log().count("nothing has arrived"), 1)
 
         self.session(leader).must("create", path="/later", data=b"")
         node_count = metrics(leader)["zk_znode_count"]
