@@ -152,7 +152,6 @@ void running_server::stop() {
     if (std::exchange(is_stopping_, true)) {
         return;
     }
-    tick_timer_.cancel();
     reporter_->stop();
     const net::stop_limits limits;
     etcd_.stop(limits);
@@ -304,6 +303,11 @@ void running_server::tick_later() {
         if (error) {
             return;
         }
+        tick_later();
+        if (is_stopping_) { // peers end a link that carries no reports
+            view_.look_around(loop_.begin_input());
+            return;
+        }
         if (!std::exchange(has_started_, true)) {
             finish_start();
         }
@@ -314,7 +318,6 @@ void running_server::tick_later() {
             storage_.end_initialization();
         }
         review_new_mark();
-        tick_later();
         follow_declared_members();
     });
 }

@@ -150,6 +150,17 @@ class Members(TestCase):
             reader.must("sync", path="/")
             self.assertEqual(set(reader.must("getChildren", path="/")["children"]), known)
 
+    def test_a_follower_keeps_its_links_while_it_waits_for_its_last_checkpoint(self):
+        ensemble = Ensemble(self)
+        disks = ensemble.have_faulty_disks()
+        stopping, other = ensemble.start().followers()
+        self.addCleanup(stopping.kill)
+        self.session(stopping).must("create", path="/unsaved")
+        disks[ensemble.nodes.index(stopping)].begin("fsync_hangs", "/checkpoint/")
+        stopping.process.terminate()
+        stopping.await_log("stopped before the last checkpoint was written")
+        self.assertNotIn("nothing has arrived", other.log())
+
 
 if __name__ == "__main__":
     testbed.main()
