@@ -368,6 +368,20 @@ TEST_CASE(
     );
 }
 
+TEST_CASE("ensemble health: a follower without its leader does not count", "[admin][members]") {
+    const std::uint32_t leader = GENERATE(1U, 2U);
+    observed_ensemble three{3, leader};
+    member_report report;
+    report.fitness.available = replica::availability::catching_up;
+    report.heard = {server_id{1}, server_id{2}};
+    three.others.learn({server_id{3}, encode(report), 100s});
+    CHECK(three.health().failures_survived == 1);
+
+    std::erase(report.heard, server_id{leader});
+    three.others.learn({server_id{3}, encode(report), 100s});
+    CHECK(three.health().failures_survived == 0);
+}
+
 TEST_CASE("ensemble health: a follower names a server that lacks the leader", "[admin][members]") {
     observed_ensemble three{3};
     three.leave(3);

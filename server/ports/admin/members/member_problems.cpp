@@ -167,6 +167,12 @@ find_contact_of(server_id silent, const ensemble_facts& facts, const member_dire
     return {};
 }
 
+/// If only the leader's messages are lost, the leader still lists such a member as its follower.
+bool lacks_leader(const member_report& last, server_id leader) {
+    return last.fitness.available == replica::availability::catching_up &&
+           std::ranges::count(last.heard, leader) == 0;
+}
+
 void add_broken_link(
     member_condition& of, const ensemble_facts& facts, const member_directory& others
 ) {
@@ -186,10 +192,7 @@ void add_broken_link(
             );
         }
     } else if (of.state == member_state::joining && !of.is_self && leader != facts.known.self) {
-        const member_report& last = contact->last;
-        if (last.role == zab::role::looking &&
-            last.fitness.available == replica::availability::catching_up &&
-            std::ranges::count(last.heard, leader) == 0) {
+        if (contact->last.role == zab::role::looking && lacks_leader(contact->last, leader)) {
             add_problem(
                 of,
                 "broken_link",
@@ -216,6 +219,7 @@ void add_problems(
     } else if (contact != nullptr && contact->is_answering(facts.now.monotonic)) {
         of.is_disk_full = contact->last.is_impaired;
         add_reported_problems(of, contact->last.fitness, facts);
+        of.is_stuck |= of.lag_transactions && lacks_leader(contact->last, facts.known.leader);
     }
     const follower_report* const measured = facts.follower(of.id);
     if (measured != nullptr && of.state != member_state::down) {
