@@ -14,7 +14,7 @@ import shells
 from admin_endpoints import ask
 from event_streams import Stream
 from harness import testbed
-from harness.ensembles import Ensemble
+from harness.ensembles import Ensemble, pause, resume
 from harness.faults.faulty_disks import FaultyDisk
 from harness.testbed import LOOPBACK, TestCase, await_that, free_port
 
@@ -274,17 +274,33 @@ class Leaders(WithEnsemble):
     def test_a_follower_passes_a_hand_over_on(self):
         self.check_hand_over(self.ensemble.followers()[1])
 
+    def test_no_hand_over_begins_to_a_voter_that_is_connected_but_silent(self):
+        leader = self.ensemble.leader()
+        silent, follower = self.ensemble.followers(leader)
+        pause(silent)
+        self.addCleanup(resume, silent)
+        for asked in (leader, follower):
+            await_that(lambda: self.state_of(silent, asked) == "down", "its silence is noticed")
+            status, answer = ask(asked.admin_port, "/v1/leadership", "POST", {"server_id": self.id_of(silent)}, OPERATOR)[:2]
+            self.assertEqual(status, 409)
+            self.assertIn('its state is "down"', str(answer))
+
+    def state_of(self, node, asked):
+        members = ask(asked.admin_port, "/v1/ensemble")[1]["members"]
+        return next(each["state"] for each in members if each["server_id"] == self.id_of(node))
+
     def check_hand_over(self, asked):
         leader, follower = self.ensemble.leader(), self.ensemble.followers()[0]
         body = {"server_id": self.id_of(follower)}
         self.assertEqual(ask(leader.admin_port, "/v1/leadership", "POST", body)[0], 401)
-        for unfit in (77, self.id_of(leader)):
+        for unfit, reason in ((77, "is not a voter"), (self.id_of(leader), "is the leader already")):
             status, answer = ask(asked.admin_port, "/v1/leadership", "POST", {"server_id": unfit}, OPERATOR)[:2]
             self.assertEqual(status, 409)
-            self.assertNotIn("older release", str(answer))
+            self.assertIn(reason, str(answer))
         for no_id in ("x", 2**63 + self.id_of(follower)):
             self.assertEqual(ask(leader.admin_port, "/v1/leadership", "POST", {"server_id": no_id}, OPERATOR)[0], 400)
         session = self.session(follower)
+        await_that(lambda: self.state_of(follower, asked) == "in_sync", "it is known to follow")
         self.assertEqual(ask(asked.admin_port, "/v1/leadership", "POST", body, OPERATOR)[0], 202)
 
         def is_handed_over():

@@ -73,7 +73,9 @@ bool service_port::begin_hand_over(server_id to) {
     const bool is_begun = to_.shared.is_leading() && to != configured().self &&
                           to_.shared.core->transfer_leadership(to);
     if (is_begun) {
-        log(log_level::info, "leadership handed over by an operator to={}", to.value);
+        log(log_level::info,
+            "an operator has begun a handover of the leadership to={}",
+            to == server_id{} ? "any" : std::to_string(to.value));
     }
     return is_begun;
 }

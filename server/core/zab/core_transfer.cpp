@@ -82,8 +82,8 @@ void core::hand_over_if_impaired() {
 
 void core::abandon_transfer(std::string_view reason) {
     ++counters_.transfers_abandoned;
-    log(log_level::debug,
-        "transfer abandoned server={} epoch={} reason={}",
+    log(log_level::info,
+        "handover of the leadership abandoned server={} epoch={} reason={}",
         leading_.transfer->to.value,
         epoch_.value,
         reason);

@@ -9,6 +9,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
+
 namespace conclave::admin {
 
 namespace {
@@ -23,6 +25,7 @@ struct outcome {
     bool is_known = true; ///< the session exists
     server_id leader;
     bool has_older_leader = false;
+    bytes obstacle{}; ///< why the leader was not asked
 };
 
 void refuse(const routed_request& asked, const outcome& told, bytes_view why) {
@@ -114,6 +117,26 @@ void end_session(const route_context& context, const routed_request& asked) {
 
 // ---- leadership ----
 
+/// Returns an empty text if the server may be asked to lead. All writes wait during a handover, so
+/// none begins that could only time out.
+bytes why_not_successor(const ensemble_view& seen, server_id id) {
+    const auto named = std::ranges::find(seen.members, id, &member_condition::id);
+    if (named == seen.members.end() || !named->is_voter) {
+        return fmt::format("server {} is not a voter: see /v1/ensemble", id.value);
+    }
+    if (named->is_leader) {
+        return fmt::format("server {} is the leader already", id.value);
+    }
+    if (named->state != member_state::in_sync && named->state != member_state::behind) {
+        return fmt::format(
+            "server {} cannot take over, because its state is \"{}\": choose another voter",
+            id.value,
+            name_of(named->state)
+        );
+    }
+    return {};
+}
+
 void hand_over(const route_context& context, const routed_request& asked) {
     const body_json body = parse_body(asked.asked().body).value_or(nullptr);
     const bool is_whole = body.is_object() && body.contains("server_id") &&
@@ -129,13 +152,15 @@ void hand_over(const route_context& context, const routed_request& asked) {
     const server_id to{body["server_id"].get<std::uint32_t>()};
     context.core.command(
         [to](server_view& view, replica::instant now) {
-            const replica::ensemble_status known = view.server().current_ensemble_status();
+            const ensemble_view seen = view.ensemble_now(now);
             const bool is_any = to == server_id{0} && view.server().members().find(to) == nullptr;
+            const bytes obstacle = is_any ? bytes{} : why_not_successor(seen, to);
             return outcome{
-                view.hand_over(is_any ? server_id{} : to, now),
+                obstacle.empty() && view.hand_over(is_any ? server_id{} : to, now),
                 true,
-                known.leader,
-                known.has_older_leader};
+                seen.known.leader,
+                seen.known.has_older_leader,
+                obstacle};
         },
         [asked, &context, to](const outcome& told) {
             note(
@@ -150,7 +175,9 @@ void hand_over(const route_context& context, const routed_request& asked) {
                 return refuse(
                     asked,
                     told,
-                    "no such voter is connected to this server, or another handover is in progress"
+                    told.obstacle.empty()
+                        ? "no voter can take over now, or another handover is in progress"
+                        : told.obstacle
                 );
             }
             respond_json(asked, {{"status", "handing over"}}, 202);
