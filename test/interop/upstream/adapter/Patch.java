@@ -150,7 +150,10 @@ public final class Patch {
         replaceCalls(open(CURATOR + "framework.recipes.leader.TestLeaderLatch$15").getDeclaredMethod("isLeader"), Map.of(
                 "countDown", "external.Races.elected = $0;",
                 "incrementAndGet", "{ $_ = $proceed($$); external.Races.elected.countDown(); }"));
-        // The fixture starts its client before it adds the listener that must see the connection.
+        // A test and a fixture start their clients before they add the listener that must see the connection.
+        replaceCalls(method(CURATOR + "framework.recipes.cache.TestPathChildrenCache", "testParentContainerMissing"), Map.of(
+                "start", "{ if (!external.Races.deferStart($0)) { $proceed($$); } }",
+                "awaitLatch", "{ external.Races.unstarted.start(); $_ = $proceed($$); }"));
         CtMethod setup = method(CURATOR + "framework.imps.TestEnabledSessionExpiredState", "setup");
         replaceCalls(setup, Map.of("start", "{}"));
         setup.insertAfter("client.start();");

@@ -18,8 +18,18 @@ public final class Races {
     public static ZooKeeper expiringHandle;
     public static AtomicInteger changeCount;
     public static CountDownLatch elected;
+    public static CuratorFramework unstarted;
 
     private Races() {}
+
+    /** Returns true for a client, which the test then starts later. */
+    public static boolean deferStart(Object started) {
+        if (started instanceof CuratorFramework client) {
+            unstarted = client;
+            return true;
+        }
+        return false;
+    }
 
     /** The tracker reads the configuration in the background, so it may be later than the test's own read. */
     public static String awaitServers(EnsembleProvider provider) {
