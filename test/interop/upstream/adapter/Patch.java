@@ -169,6 +169,9 @@ public final class Patch {
         // The queue starts its next pass from its cache, which may still list an item that the queue has just deleted.
         open(CURATOR + "framework.recipes.queue.TestDistributedQueue$4").getDeclaredMethod("processWithLockSafety").insertAfter(
                 "for (int i = 0; $_ && i < 5000 && getCache().getData().children.contains($1); i++) { Thread.sleep(1L); }");
+        // This watcher takes a login for the loss of the connection, which its test may not have seen yet.
+        open(ZK + "test.ClientBase$CountdownWatcher").getDeclaredMethod("process").insertBefore(
+                "if ($1.getState() == " + ZK + "Watcher$Event$KeeperState.SaslAuthenticated) { return; }");
         // These watchers wake their test before they have recorded the event.
         for (String watcher : List.of("SessionTest$DupWatcher", "PersistentWatcherTest$1", "PersistentWatcherTest$2")) {
             CtMethod recording = open(ZK + "test." + watcher).getDeclaredMethod("process");
