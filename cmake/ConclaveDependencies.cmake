@@ -20,6 +20,10 @@ endfunction()
 find_package(Threads REQUIRED)
 if(NOT TARGET fmt::fmt) # the project that adds this one may bring its own
     find_package(fmt REQUIRED)
+    # Clang 22 rejects the checks that fmt 10 makes of its own format strings at compile time.
+    if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND fmt_VERSION_MAJOR EQUAL 10)
+        target_compile_definitions(fmt::fmt INTERFACE FMT_CONSTEVAL=)
+    endif()
 endif()
 find_package(OpenSSL REQUIRED)
 find_package(Boost 1.81 REQUIRED)

@@ -20,9 +20,9 @@ load_transfer::load_transfer(std::vector<admin_address> servers, std::string ten
 bytes load_transfer::persist(const std::string& body) {
     using namespace std::chrono_literals;
     using clock = std::chrono::steady_clock;
-    constexpr unsigned status_ok = 200;
-    constexpr unsigned status_busy = 429;
-    constexpr unsigned status_unavailable = 503;
+    constexpr unsigned accepted_status = 200;
+    constexpr unsigned busy_status = 429;
+    constexpr unsigned unavailable_status = 503;
     const std::string target = "/v1/tenant-loads/" + tenant_;
     bytes answer;
     const auto keep = [&](bytes_view part) {
@@ -33,13 +33,13 @@ bytes load_transfer::persist(const std::string& body) {
     for (auto keep_alive_at = clock::now() + 2s;; std::this_thread::sleep_for(10ms)) {
         answer.clear();
         const auto told = servers_.download(target, keep, body);
-        if (told && told->status == status_ok) {
+        if (told && told->status == accepted_status) {
             return answer;
         }
-        const bool is_busy = told && told->status == status_busy;
+        const bool is_busy = told && told->status == busy_status;
         // Another server may take a step that this one cannot.
         const bool may_pass =
-            told ? told->status == status_unavailable : !servers_.was_refused() || !body.empty();
+            told ? told->status == unavailable_status : !servers_.was_refused() || !body.empty();
         if (!is_busy && (!may_pass || clock::now() >= give_up_at)) {
             is_answer_final_ = told && !may_pass;
             throw std::runtime_error{told ? told->problem : told.error()};
