@@ -792,7 +792,8 @@ class Hostile(WithEndpoint):
     def test_the_limit_of_a_head_also_holds_for_one_that_arrives_in_pieces(self):
         peer = self.open()
         peer.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        for piece in [b"GET /livez HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\na"] + [b": %400d\r\na" % 1] * 41:
+        half = b": %400d\r\na" % 1 * 21  # few pieces, because a head also has a time limit
+        for piece in (b"GET /livez HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\na", half, half):
             peer.sendall(piece)
             self.assertEqual(self.ask("/livez").status, 200)  # the same thread reads the piece meanwhile
         peer.sendall(b": last\r\n\r\n")
