@@ -51,10 +51,10 @@ build/release/bin/conclave backup /tmp/backup
 kill $!
 cat start.log build/release/shell-build.log
 """
-# Without optimization, which would triple the time.
+# Without optimization, which would triple the time. Beside that g++, clang would find a linker that misses Debian's libraries.
 CLANG = """scripts/install-dependencies.sh build quick
 CXX=clang++-22 CXXFLAGS=--gcc-install-dir=$(dirname "$(c++ -print-libgcc-file-name)") \\
-    cmake --preset dev -DCMAKE_UNITY_BUILD=ON
+    LDFLAGS=--ld-path=/usr/bin/ld cmake --preset dev -DCMAKE_UNITY_BUILD=ON
 cmake --build --preset dev --target conclaved{,-tools} conclave etcd conclave-examples zookeeper-files unit-{admin,etcd,net}
 ctest --preset dev --no-tests=error --tests-regex '^(unit-(admin|etcd|net)|integration-(admin-keys|ensemble|released-output))$'
 """
