@@ -202,6 +202,7 @@ class WholeEnsemble(WithEnsemble):
             self.assertEqual(self.health(node)["failures_survived"], 0)
             self.assertIn(sentence, ask(node.admin_port, "/v1/why/disk")[1]["answer"])
             self.assertEqual(ask(node.admin_port, "/readyz")[0], 200)
+            self.assertEqual(ask(node.admin_port, "/v1/leadership", "POST", {"server_id": self.id_of(sick)}, OPERATOR)[0], 409)
         await_that(lambda: "disk_stalled" in str(ask(sick.admin_port, "/readyz")[1]["reasons"]), "it is not ready")
         self.assert_says(shells.run(sick, "status").errors, sentence, "1 of . servers are not serving")
         disk.end("fsync_hangs")

@@ -118,7 +118,7 @@ void end_session(const route_context& context, const routed_request& asked) {
 // ---- leadership ----
 
 /// Returns an empty text if the server may be asked to lead. All writes wait during a handover, so
-/// none begins that could only time out.
+/// none begins to a server that is known not to keep up.
 bytes why_not_successor(const ensemble_view& seen, server_id id) {
     const auto named = std::ranges::find(seen.members, id, &member_condition::id);
     if (named == seen.members.end() || !named->is_voter) {
@@ -133,6 +133,9 @@ bytes why_not_successor(const ensemble_view& seen, server_id id) {
             id.value,
             name_of(named->state)
         );
+    }
+    if (named->is_stuck) {
+        return fmt::format("server {} does not acknowledge writes: choose another voter", id.value);
     }
     return {};
 }
