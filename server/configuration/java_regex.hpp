@@ -1,6 +1,7 @@
 /// Regular expressions and replacements that were written for Java.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
