@@ -1,6 +1,7 @@
 /// What the Tab key adds to a line.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
