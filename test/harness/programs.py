@@ -25,9 +25,11 @@ def program_path(name):
 class ProgramTest(unittest.TestCase):
     """Has `server`, and ends what it has started."""
 
+    settings = SETTINGS
+
     @classmethod
     def setUpClass(cls):
-        cls.server = make_server(SERVER, SCRATCH, SETTINGS)
+        cls.server = make_server(SERVER, SCRATCH, cls.settings)
         cls.server.start()
         cls.addClassCleanup(cls.server.assert_no_sanitizer_report)
         cls.addClassCleanup(cls.server.stop)

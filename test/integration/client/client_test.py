@@ -7,6 +7,9 @@ from harness import programs
 
 
 class ClientTest(programs.ProgramTest):
+    # The short tick would limit sessions to 10 s, and a busy disk can hold up ZooKeeper's answers for that long.
+    settings = {**programs.SETTINGS, "maxSessionTimeout": 60_000}
+
     @classmethod
     def setUpClass(cls):
         cls.certificates = make_certificates(os.path.join(programs.SCRATCH, "certificates"))

@@ -16,7 +16,7 @@ std::string server_under_test() {
 settings settings_for(const std::string& test) {
     settings chosen;
     chosen.servers = server_under_test() + "/" + test;
-    chosen.session_timeout = 20s;
+    chosen.session_timeout = 60s;
     return chosen;
 }
 
