@@ -108,6 +108,15 @@ TEST_CASE("expiring index: the longest due come first and a visitor can stop", "
     CHECK(visits == 2);
 }
 
+TEST_CASE("expiring index: all processors order nodes of one time alike", "[tree][expiring]") {
+    expiring_index index;
+    const node_head node = ttl_node(100, 1);
+    for (const char mark : {'\x98', '9'}) {
+        index.on_change(hash_of(mark), nullptr, &node);
+    }
+    CHECK(due(index, 1000) == "9\x98");
+}
+
 TEST_CASE("expiring index: other nodes are ignored and times do not overflow", "[tree][expiring]") {
     expiring_index index;
     node_head plain;

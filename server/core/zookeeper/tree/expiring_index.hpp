@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <utility>
 
 namespace conclave::tree {
 
@@ -51,7 +52,11 @@ private:
         std::int64_t time_ms{};
         path_hash path{};
 
-        friend auto operator<=>(const entry&, const entry&) = default;
+        /// An array would compare `char`, which is signed on some processors only.
+        friend bool operator<(const entry& left, const entry& right) {
+            return std::pair{left.time_ms, as_view(left.path)} <
+                   std::pair{right.time_ms, as_view(right.path)};
+        }
     };
 
     /// The set and the entry of a node, if it is a candidate.
