@@ -94,7 +94,7 @@ class Programs(testbed.TestCase):
         self.assertLess(image.stat().st_size, 50_000_000)
         root = self.packed / "image"
         with tarfile.open(image) as archive, tarfile.open(fileobj=archive.extractfile("layer.tar")) as layer:
-            layer.extractall(root)
+            layer.extractall(root, filter="tar")  # the default refuses links to absolute paths
             name = json.load(archive.extractfile("manifest.json"))[0]["Config"]
             self.assertEqual(json.load(archive.extractfile(name))["architecture"], "arm64")
         for program in ("bash", "conclave", "conclaved", "etcd"):
