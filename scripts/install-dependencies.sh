@@ -114,6 +114,8 @@ install_arm64_compiler() {
     [ ! -d "$prefix" ] || return 0
     require micromamba 2.0 micromamba --version
     micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge 'gxx_impl_linux-aarch64=15.2.0'
+    # With this file, each program would search the compiler's folder for libraries, on every machine that runs it.
+    rm "$prefix"/lib/gcc/*/*/specs
 }
 
 if [ $# -eq 0 ]; then

@@ -89,6 +89,10 @@ class Programs(testbed.TestCase):
         old = [*self.preloaded, "qemu-x86_64", "-cpu", "Opteron_G1", testbed.PROGRAM]
         self.take_turns(old, [testbed.PROGRAM], old)
 
+    def test_no_program_searches_a_folder_of_the_build_for_libraries(self):
+        for program in (ARM64 / "bin/conclaved", self.archive / "bin/conclaved"):
+            self.assertNotRegex(output_of("readelf", "--dynamic", program), r"\((RPATH|RUNPATH)\)")
+
     def test_the_image_for_arm64_is_small_and_has_all_libraries(self):
         image = Path(output_of(ROOT / "conf/container/build.sh", "--build", ARM64, self.packed / "conclave.tar"))
         self.assertLess(image.stat().st_size, 50_000_000)

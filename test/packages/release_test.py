@@ -18,6 +18,7 @@ FOR_EACH_PROCESSOR = ("conclave-linux-{}.tar.gz", "conclave-image-{}.tar", "conc
 
 
 class ReleaseTest(unittest.TestCase):
+    maxDiff = None
 
     def clone(self):
         clone = Path(self.enterContext(tempfile.TemporaryDirectory()))
