@@ -209,7 +209,7 @@ class DeclaredMembersTest(testbed.TestCase):
         self.at[2].settings["clientPort"] = None
         self.at[2].launch()
         await_that(lambda: "it can be stopped" in get(self.at[2], "/readyz")[1], "server 2 is removed")
-        self.assertNotIn(":2181", self.at[2].log().replace(str(self.at[2].port), ""))
+        self.assertNotRegex(self.at[2].log(), r":2181\b")
         self.scale(1)
         self.assertIn("kept", names(self.session(self.at[1]), "/"))
 
