@@ -8,8 +8,8 @@ if(TARGET conclaved)
     endfunction()
 
     set(scratch ${CMAKE_CURRENT_BINARY_DIR}/scratch)
-    conclave_interop_test(differential 900 differential.py --conclaved $<TARGET_FILE:conclaved>)
-    conclave_interop_test(differential-random 900 differential.py --conclaved $<TARGET_FILE:conclaved>
+    conclave_interop_test(differential 300 differential.py --conclaved $<TARGET_FILE:conclaved>)
+    conclave_interop_test(differential-random 300 differential.py --conclaved $<TARGET_FILE:conclaved>
         --random --seed 1 --count 200)
     conclave_interop_test(differential-current 900 differential.py --conclaved $<TARGET_FILE:conclaved> --current)
     conclave_interop_test(differential-current-random 900 differential.py --conclaved $<TARGET_FILE:conclaved> --current
