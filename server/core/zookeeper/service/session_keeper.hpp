@@ -58,7 +58,11 @@ public:
         handshakes_.expect(from, now_.monotonic + settings_.limits.handshake_timeout);
     }
 
-    void mark_closing(session_id which) { sessions_.mark_closing(which); }
+    /// A follower may ask for the end of a session before this server has applied its opening.
+    void mark_closing(session_id which) {
+        sessions_.mark_closing(which);
+        directory_.mark_closing(which);
+    }
 
     void forget_places() { directory_.clear(); }
 

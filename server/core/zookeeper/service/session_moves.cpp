@@ -83,21 +83,18 @@ void session_keeper::on_revalidate(server_id from, const revalidate_message& wha
         return directory_.await_serving({from, what});
     }
     const session::session_state* known = sessions_.find(what.session);
-    if (known != nullptr && known->closing) {
+    if (known != nullptr ? known->closing : directory_.is_closing(what.session)) {
         return directory_.await_close({from, what});
     }
     if (known == nullptr && !directory_.is_opening(what.session)) {
         return confirm_unknown_session({from, what});
     }
-    const bool is_valid = known == nullptr || !known->closing;
-    if (is_valid) {
-        take_session(what.session, {from, what.connection}, what.timeout_ms);
-        if (connection* const left = clients_.of_session(what.session); left != nullptr) {
-            left->is_left_behind = true;
-        }
+    take_session(what.session, {from, what.connection}, what.timeout_ms);
+    if (connection* const left = clients_.of_session(what.session); left != nullptr) {
+        left->is_left_behind = true;
     }
     const zxid newest = host_.place().newest;
-    send(from, revalidate_answer{what.in, what.session, what.connection, is_valid, newest});
+    send(from, revalidate_answer{what.in, what.session, what.connection, true, newest});
 }
 
 /// Nothing here knows the session. It has ended only if this server still leads, which a barrier
@@ -268,8 +265,9 @@ errc session_keeper::check_session(const replica::write_request& asked) {
     const replica::forwarded_request& request = asked.request;
     // Its client may know that it is open before this server's own disk has it.
     const session::session_state* session = sessions_.find(request.session);
-    const bool lives =
-        session != nullptr ? !session->closing : directory_.is_opening(request.session);
+    const bool lives = session != nullptr ? !session->closing
+                                          : directory_.is_opening(request.session) &&
+                                                !directory_.is_closing(request.session);
     if (!lives) {
         return errc::session_expired;
     }
@@ -285,6 +283,9 @@ errc session_keeper::check_session(const replica::write_request& asked) {
 void session_keeper::follow_sessions(const action& what) {
     if (const auto* open = std::get_if<open_session>(&what)) {
         sessions_.open(open->id, std::chrono::milliseconds{open->timeout_ms}, now_.monotonic);
+        if (directory_.is_closing(open->id)) {
+            sessions_.mark_closing(open->id);
+        }
         directory_.on_opened(open->id);
         ++counters_.sessions_opened;
     } else if (const auto* close = std::get_if<close_session>(&what)) {

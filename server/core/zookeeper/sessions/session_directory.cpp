@@ -15,11 +15,22 @@ void session_directory::restart() {
 }
 
 bool session_directory::begin_opening(session_id which, session_place by) {
-    if (!opening_.insert(which).second) {
+    if (!opening_.emplace(which, false).second) {
         return false;
     }
     owners_[which] = {by, {}, {}};
     return true;
+}
+
+void session_directory::mark_closing(session_id which) {
+    if (const auto found = opening_.find(which); found != opening_.end()) {
+        found->second = true;
+    }
+}
+
+bool session_directory::is_closing(session_id which) const {
+    const auto found = opening_.find(which);
+    return found != opening_.end() && found->second;
 }
 
 bool session_directory::is_at(session_id which, session_place place) {

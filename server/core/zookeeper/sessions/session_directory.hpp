@@ -7,7 +7,6 @@
 #include <map>
 #include <optional>
 #include <unordered_map>
-#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -47,6 +46,12 @@ public:
     [[nodiscard]] bool begin_opening(session_id which, session_place by);
 
     [[nodiscard]] bool is_opening(session_id which) const { return opening_.contains(which); }
+
+    /// The end of a session was proposed. No effect unless the session is being opened.
+    void mark_closing(session_id which);
+
+    /// True if the end of a session was proposed, and its opening is not applied here yet.
+    [[nodiscard]] bool is_closing(session_id which) const;
 
     void on_opened(session_id which) { opening_.erase(which); }
 
@@ -100,7 +105,7 @@ private:
     };
 
     std::unordered_map<session_id, ownership> owners_;
-    std::unordered_set<session_id> opening_;
+    std::unordered_map<session_id, bool> opening_; ///< true if it is closing already
     std::vector<question> awaiting_serving_;
     std::vector<question> awaiting_close_;
     std::map<std::uint64_t, question> awaiting_barrier_;
