@@ -155,6 +155,9 @@ void lease_calls::propose_due(const replica::expiry_delay& by, time_point now) {
     expiries_.summarize(logged_at);
     for (const kv::lease_id each : leases_.expired(by, now)) {
         leases_.mark_closing(each);
+        if (owner_.is_being_revoked(each)) {
+            continue; // a second revocation could hit a later lease with the same id
+        }
         expiries_.line(
             logged_at,
             log_level::info,
