@@ -16,6 +16,7 @@ from event_streams import Stream
 from harness import testbed
 from harness.ensembles import Ensemble, pause, resume
 from harness.faults.faulty_disks import FaultyDisk
+from harness.faults.slow_disks import SlowDisk
 from harness.testbed import LOOPBACK, TestCase, await_that, free_port
 
 TOKEN = "token-of-sixteen-and-more"
@@ -321,6 +322,19 @@ class Leaders(WithEnsemble):
             target = f"/v1/sessions/{session.session_id:#x}"
             self.assertEqual(ask(asked.admin_port, target, "DELETE", headers=OPERATOR)[0], 204)
             session.await_close()
+
+    def test_a_session_is_ended_before_the_disk_of_the_leader_has_it(self):
+        self.ensemble.kill()
+        disks = {node: SlowDisk(self.scratch, self.id_of(node)) for node in self.ensemble.nodes}
+        for node, disk in disks.items():
+            node.command = lambda file, slow=disk.launcher, plain=node.command: slow + plain(file)
+        self.ensemble.start()
+        leader = self.ensemble.leader()
+        follower = self.ensemble.followers(leader)[0]
+        disks[leader].delay_syncs(300)
+        session = self.session(follower)
+        self.assertEqual(ask(follower.admin_port, f"/v1/sessions/{session.session_id:#x}", "DELETE", headers=OPERATOR)[0], 204)
+        session.await_close()
 
     def test_members_are_changed(self):
         leader = self.ensemble.leader()

@@ -52,12 +52,16 @@ void note_end(const route_context& context, const routed_request& asked, bool is
     note(context.audit, asked.asked(), asked.by.who, "endSession", asked.tail.substr(1), is_done);
 }
 
-/// Answers once the session is gone here, because the leader may fail or refuse to close it.
+/// Answers once the session is gone here, and repeats the request until then. The leader ignores it
+/// during a handover, and until it has applied the opening of the session.
 void await_end(
     const route_context& context, const routed_request& asked, session_id id, int polls_left = 700
 ) {
     context.core.command(
-        [id](server_view& view, replica::instant) {
+        [id, is_due = polls_left % 10 == 1](server_view& view, replica::instant now) {
+            if (is_due) {
+                view.end_session(id, now);
+            }
             return view.zookeeper().sessions().find(id) == nullptr;
         },
         [&context, asked, id, polls_left](bool is_gone) {
