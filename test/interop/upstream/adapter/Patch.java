@@ -166,6 +166,13 @@ public final class Patch {
         replaceCalls(method(CURATOR + "framework.recipes.cache.TestTreeCache", "testKilledSession"), Map.of(
                 "getZooKeeper", "$_ = external.Races.expiringHandle = $proceed($$);",
                 "injectSessionExpiration", "external.Races.expireBeforeClose($0);"));
+        replaceCalls(method(CURATOR + "framework.recipes.locks.TestInterProcessMutexBase", "testKilledSession"), Map.of(
+                "getZooKeeper", "$_ = external.Races.expiringHandle = $proceed($$);",
+                "injectSessionExpiration", "external.Races.expireWhileContenderWaits($0);"));
+        // After an expiry, Curator clears its flag `isConnected`, opens a new handle and clears the flag again. If the new handle
+        // connects in between, the flag stays wrong, and every later request waits for the whole connection timeout.
+        replaceCalls(open(CURATOR + "ConnectionState").getDeclaredMethod("process"), Map.of(
+                "set", "if (event.getState() != " + ZK + "Watcher$Event$KeeperState.Expired) { $proceed($$); }"));
         // The queue starts its next pass from its cache, which may still list an item that the queue has just deleted.
         open(CURATOR + "framework.recipes.queue.TestDistributedQueue$4").getDeclaredMethod("processWithLockSafety").insertAfter(
                 "for (int i = 0; $_ && i < 5000 && getCache().getData().children.contains($1); i++) { Thread.sleep(1L); }");

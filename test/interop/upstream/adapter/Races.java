@@ -1,5 +1,7 @@
 package external;
 
+import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -67,5 +69,28 @@ public final class Races {
         synchronized (expiringHandle) {
             injector.injectSessionExpiration();
         }
+    }
+
+    /**
+     * A contender waits forever if it sets its watch on the expired handle. So it must have set the watch before the injection,
+     * and must learn of the expiry only when the handle is marked as closed.
+     */
+    public static void expireWhileContenderWaits(Testable injector) {
+        Awaitility.await().until(() -> Thread.getAllStackTraces().values().stream().anyMatch(Races::waitsForLock));
+        var eventThreadHeld = new CompletableFuture<Void>();
+        var injected = new CompletableFuture<Void>();
+        expiringHandle.sync("/", (code, path, context) -> {
+            eventThreadHeld.complete(null);
+            injected.join();
+        }, null);
+        eventThreadHeld.join();
+        injector.injectSessionExpiration();
+        injected.complete(null);
+    }
+
+    private static boolean waitsForLock(StackTraceElement[] stack) {
+        return Arrays.stream(stack).map(StackTraceElement::getClassName).dropWhile("java.lang.Object"::equals).limit(1)
+                .anyMatch(caller -> caller.startsWith("org.apache.curator.framework.recipes.locks."))
+                && stack[0].getMethodName().startsWith("wait");
     }
 }
