@@ -18,6 +18,9 @@ from harness.certificates import Authority
 from harness.system import browser
 from harness.testbed import LOOPBACK, TestCase, await_that, free_port
 
+# The sessions send no pings while a test drives the browser, so they must outlast it.
+SESSION_TIMEOUT_MS = 600_000
+
 
 class WithConsole(TestCase):
 
@@ -31,15 +34,15 @@ class WithConsole(TestCase):
         with open(token, "w", encoding="ascii") as file:
             file.write(TOKEN + "\n")
         self.server = self.node({"admin.enableServer": "true", "admin.serverPort": self.port, "admin.tokenFile": token,
-                                 "slowRequestThresholdMs": 1, **self.settings}).start()
+                                 "slowRequestThresholdMs": 1, "maxSessionTimeout": SESSION_TIMEOUT_MS, **self.settings}).start()
         self.browser = browser.shared()
         self.fill()
         self.browser.open(f"{self.scheme}://{LOOPBACK}:{self.port}/")
 
     def fill(self):
         """What there is to see."""
-        self.client = client = self.session(self.server, timeout_ms=20000)
-        self.other = other = self.session(self.server, timeout_ms=20000)
+        self.client = client = self.session(self.server, timeout_ms=SESSION_TIMEOUT_MS)
+        self.other = other = self.session(self.server, timeout_ms=SESSION_TIMEOUT_MS)
         for path, data in (("/app", b""), ("/app/config", b'{"host": "db-1", "port": 5432, "replicas": [1, 2, 3]}'),
                            ("/app/features", b"dark-mode=on\nbeta=off\n"), ("/app/blob", bytes(range(256))),
                            ("/services", b""), ("/locks", b""), ("/locks/db", b""), ("/many", b"")):
@@ -158,8 +161,6 @@ class Views(WithConsole):
             for width, height in ((1280, 900), (390, 844)):
                 page.set_size(width, height)
                 for view in VIEWS:
-                    for session in (self.client, self.other):
-                        session.must("ping")  # what they own stays
                     page.run("location.hash = '#/' + arguments[0]", {"tree": "tree/app/config", "locks": "locks/locks/db"}
                              .get(view, view))
                     self.await_view(view)
