@@ -69,6 +69,8 @@ class Contender:
 
 
 class Handovers(unittest.TestCase):
+    maxDiff = None
+
     def setUp(self):
         self.scratch = self.enterContext(tempfile.TemporaryDirectory(dir=programs.SCRATCH))
         self.has_keys = programs.SERVER != "zookeeper"
