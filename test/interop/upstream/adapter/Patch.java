@@ -146,6 +146,8 @@ public final class Patch {
         replaceCalls(method(CURATOR + "framework.recipes.leader.TestLeaderLatch", "testCallbackNotifyLeader"), Map.of(
                 "newSingleThreadExecutor", "$_ = external.Races.listeners = $proceed($$);",
                 "await", "{ $proceed($$); external.Races.awaitListeners(); }"));
+        replaceCalls(method(CURATOR + "framework.recipes.leader.TestLeaderSelector", "testErrorPolicies"),
+                Map.of("start", "{ external.Races.awaitConnectionBeforeElection($0, changes); $proceed($$); }"));
         // The listener of testNoServerAtStart wakes the test before it has counted the election.
         replaceCalls(open(CURATOR + "framework.recipes.leader.TestLeaderLatch$15").getDeclaredMethod("isLeader"), Map.of(
                 "countDown", "external.Races.elected = $0;",

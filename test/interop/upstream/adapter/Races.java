@@ -1,6 +1,7 @@
 package external;
 
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -8,6 +9,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.curator.ensemble.EnsembleProvider;
 import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.recipes.leader.LeaderSelector;
 import org.apache.zookeeper.Testable;
 import org.apache.zookeeper.ZooKeeper;
 import org.awaitility.Awaitility;
@@ -31,6 +33,13 @@ public final class Races {
             return true;
         }
         return false;
+    }
+
+    /** The test expects the connection before the leadership, but two threads report them. */
+    public static void awaitConnectionBeforeElection(Object started, Collection<String> changes) {
+        if (started instanceof LeaderSelector) {
+            Awaitility.await().until(() -> changes.contains("CONNECTED"));
+        }
     }
 
     /** The tracker reads the configuration in the background, so it may be later than the test's own read. */
