@@ -14,8 +14,9 @@ endif()
 set(CMAKE_CXX_FLAGS_INIT -ffp-contract=off)
 # This compiler does not know Debian's folders for each processor, and its libstdc++ is newer than Debian's.
 set(arm64_libraries "${CMAKE_SYSROOT}/usr/lib/aarch64-linux-gnu")
-string(APPEND CMAKE_CXX_FLAGS_INIT " -idirafter =/usr/include/aarch64-linux-gnu -B${arm64_libraries}")
-string(APPEND CMAKE_CXX_FLAGS_INIT " -Wl,-rpath-link=${arm64_libraries}:${CMAKE_SYSROOT}/lib/aarch64-linux-gnu -static-libstdc++")
+string(APPEND CMAKE_CXX_FLAGS_INIT " -idirafter =/usr/include/aarch64-linux-gnu -B\"${arm64_libraries}\"")
+string(APPEND CMAKE_CXX_FLAGS_INIT " -Wl,-rpath-link=\"${arm64_libraries}:${CMAKE_SYSROOT}/lib/aarch64-linux-gnu\"")
+string(APPEND CMAKE_CXX_FLAGS_INIT " -static-libstdc++")
 
 set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)
 set(CMAKE_FIND_ROOT_PATH_MODE_INCLUDE ONLY)
