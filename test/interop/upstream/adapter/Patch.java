@@ -178,6 +178,12 @@ public final class Patch {
         // The queue starts its next pass from its cache, which may still list an item that the queue has just deleted.
         open(CURATOR + "framework.recipes.queue.TestDistributedQueue$4").getDeclaredMethod("processWithLockSafety").insertAfter(
                 "for (int i = 0; $_ && i < 5000 && getCache().getData().children.contains($1); i++) { Thread.sleep(1L); }");
+        replaceCalls(method(CURATOR + "framework.recipes.queue.TestDistributedPriorityQueue",
+                "testMinItemsBeforeRefresh"), Map.of(
+                "builder", "$_ = external.Races.paceConsumer($proceed($$));",
+                "put", "{ $proceed($$); String name = \"queue-\" + $0.priorityToString($2); "
+                        + "while (!$0.getCache().getData().children.toString().contains(name)) { Thread.sleep(1L); } "
+                        + "external.Races.LISTED_ITEMS.release(); }"));
         // This watcher takes a login for the loss of the connection, which its test may not have seen yet.
         open(ZK + "test.ClientBase$CountdownWatcher").getDeclaredMethod("process").insertBefore(
                 "if ($1.getState() == " + ZK + "Watcher$Event$KeeperState.SaslAuthenticated) { return; }");

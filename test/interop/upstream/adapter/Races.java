@@ -6,16 +6,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.curator.ensemble.EnsembleProvider;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.recipes.leader.LeaderSelector;
+import org.apache.curator.framework.recipes.queue.QueueBuilder;
 import org.apache.zookeeper.Testable;
 import org.apache.zookeeper.ZooKeeper;
 import org.awaitility.Awaitility;
 
 /** Orders the threads of Curator's tests that race with each other. Patch inserts the calls, and all assertions stay. */
 public final class Races {
+    public static final Semaphore LISTED_ITEMS = new Semaphore(0);
     public static String expectedServers;
     public static ExecutorService listeners;
     public static ZooKeeper firstHandle;
@@ -95,6 +98,25 @@ public final class Races {
         eventThreadHeld.join();
         injector.injectSessionExpiration();
         injected.complete(null);
+    }
+
+    /**
+     * The test counts the items that the consumer takes before an urgent one, but nothing holds the consumer back. So it starts
+     * when the queue has listed the ten ordinary items, and pauses after the first until the queue has listed the urgent one.
+     */
+    public static <T> QueueBuilder<T> paceConsumer(QueueBuilder<T> builder) {
+        return builder.threadFactory(loop -> new Thread(() -> {
+            awaitListedItems(10);
+            loop.run();
+        })).executor(consumption -> {
+            consumption.run();
+            awaitListedItems(11);
+        });
+    }
+
+    private static void awaitListedItems(int count) {
+        LISTED_ITEMS.acquireUninterruptibly(count);
+        LISTED_ITEMS.release(count);
     }
 
     private static boolean waitsForLock(StackTraceElement[] stack) {
