@@ -30,7 +30,7 @@ COLUMNS = dict(zip(("zookeeper", "znodes", "etcd", "keys"), SYSTEMS))
 DESCRIPTORS = 20_000
 
 
-def arguments() -> argparse.Namespace:
+def arguments(words: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
     parser.add_argument("--only", type=names(SECTIONS + FURTHER_SECTIONS), default=",".join(SECTIONS),
                         help=f"the other tables stay as they are; further ones to print: {', '.join(FURTHER_SECTIONS)}")
@@ -43,10 +43,15 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--repeat", type=int, default=3, help="runs of the same kind; the median counts")
     parser.add_argument("--scale", type=float, default=1, help="factor for the amounts of data; any other than 1 writes no file")
     parser.add_argument("--print", action="store_true", help="write no file")
-    given = parser.parse_args()
+    given = parser.parse_args(words)
     known_rows = ROWS.get(",".join(given.only))
     if (given.rows or given.systems) and (known_rows is None or not set(given.rows or ()) <= set(known_rows)):
         parser.error(f"--rows and --systems select cells of one table; add --only {' or --only '.join(ROWS)}, whichever has them")
+    given.print |= given.scale != 1
+    rewritten = set() if given.print else set(given.only) & set(SECTIONS)
+    # The page has one description of the machine for all tables.
+    if 0 < len(rewritten) < len(SECTIONS) and machine.hardware() not in pages.PERFORMANCE.read_text(encoding="utf-8"):
+        parser.error(f"the other tables were not measured on this machine ({machine.hardware()}); add --print, or omit --only")
     return given
 
 
@@ -82,7 +87,7 @@ def run_section(name: str, lab: Lab) -> list[figures.Figure]:
 
 
 def main() -> None:
-    given = arguments()
+    given = arguments(sys.argv[1:])
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the servers are stopped then, too
     processes.raise_descriptor_limit(DESCRIPTORS)
     lab = Lab(given.programs.resolve(), given.etcd, Path(given.directory).resolve(), given.seconds, given.repeat, given.scale,
@@ -92,7 +97,7 @@ def main() -> None:
     for name in given.only:
         if not (measured := run_section(name, lab)):
             failed.append(name)
-        elif name in SECTIONS and given.scale == 1 and not given.print:
+        elif name in SECTIONS and not given.print:
             if given.rows or given.systems:
                 measured = figures.merged(figures.read(pages.FIGURES).get(name, []), measured)
             publish({name: measured}, setup)

@@ -52,11 +52,14 @@ def written_bytes(directory: pathlib.Path) -> int:
     return int(fields[6]) * 512
 
 
-def description(directory):
+def hardware() -> str:
     memory_kb = int(first_value("/proc/meminfo", "MemTotal").split()[0])
+    return f"{first_value('/proc/cpuinfo', 'model name')}, {os.cpu_count()} CPUs, {memory_kb / 2**20:.0f} GiB"
+
+
+def description(directory):
     return [
-        f"{first_value('/proc/cpuinfo', 'model name')}, {os.cpu_count()} CPUs, {memory_kb / 2**20:.0f} GiB;"
-        f" server and client share the CPUs",
+        f"{hardware()}; server and client share the CPUs",
         f"{distribution()}, Linux {platform.release()}",
         f"data on {file_system(directory)}; 4 KiB append + fdatasync: {sync_us_median(directory):.0f} µs (median)",
     ]

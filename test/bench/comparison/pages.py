@@ -7,7 +7,8 @@ from pathlib import Path
 from comparison.figures import COUNTERPARTS, OVER_TIME, Figure, Tables, rounded, row_of, text_of
 
 ROOT = Path(__file__).resolve().parents[3]
-PAGES = (ROOT / "docs/performance.md", ROOT / "README.md")
+PERFORMANCE = ROOT / "docs/performance.md"
+PAGES = (PERFORMANCE, ROOT / "README.md")
 FIGURES = ROOT / "docs/performance/figures.csv"
 
 # The rows of the README: each label with its table, subject and quantity.

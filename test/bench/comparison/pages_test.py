@@ -1,12 +1,15 @@
 """The tables of the documents follow from the measured figures."""
 
+import contextlib
 import importlib
+import io
 import math
 import re
 import unittest
+from unittest import mock
 
 import measure
-from comparison import figures, pages, probes
+from comparison import figures, machine, pages, probes
 from comparison.figures import KEYS, ZNODES, Figure
 
 
@@ -70,6 +73,28 @@ class PageTest(unittest.TestCase):
     def test_each_section_can_be_loaded(self):
         for name in measure.SECTIONS + measure.FURTHER_SECTIONS:
             self.assertTrue(callable(importlib.import_module(f"sections.{name}").measure))
+
+
+class MachineTest(unittest.TestCase):
+    @staticmethod
+    def arguments(hardware, line):
+        with mock.patch.object(machine, "hardware", return_value=hardware):
+            return measure.arguments(line.split())
+
+    def test_another_machine_cannot_rewrite_only_some_tables(self):
+        with contextlib.redirect_stderr(io.StringIO()) as errors, self.assertRaises(SystemExit):
+            self.arguments("Z80", "--only sizes")
+        self.assertIn("not measured on this machine (Z80)", errors.getvalue())
+
+    def test_another_machine_can_print_some_tables_or_rewrite_all(self):
+        lines = {"--only sizes --print": True, "--only sizes --scale 0.1": True, "--only profile": False, "": False}
+        for line, only_prints in lines.items():
+            with self.subTest(line):
+                self.assertEqual(self.arguments("Z80", line).print, only_prints)
+
+    def test_the_same_machine_can_rewrite_one_table(self):
+        hardware = re.search(r"measured: conditions -->\n\n- (.*?);", pages.PERFORMANCE.read_text(encoding="utf-8"))[1]
+        self.assertFalse(self.arguments(hardware, "--only sizes").print)
 
 
 if __name__ == "__main__":
