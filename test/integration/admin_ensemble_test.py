@@ -13,11 +13,11 @@ import urllib.request
 import shells
 from admin_endpoints import ask
 from event_streams import Stream
-from harness import testbed
+from harness import tenants, testbed
 from harness.ensembles import Ensemble, pause, resume
 from harness.faults.faulty_disks import FaultyDisk
 from harness.faults.slow_disks import SlowDisk
-from harness.testbed import LOOPBACK, TestCase, await_that, free_port
+from harness.testbed import LOOPBACK, TestCase, await_that, four_letter_word, free_port
 
 TOKEN = "token-of-sixteen-and-more"
 OPERATOR = {"Authorization": "Bearer " + TOKEN}
@@ -37,6 +37,18 @@ class WithEnsemble(TestCase):
 
     def id_of(self, node):
         return self.ensemble.nodes.index(node) + 1
+
+    def restart_with_slow_disks(self):
+        self.ensemble.kill()
+        disks = {node: SlowDisk(self.scratch, self.id_of(node)) for node in self.ensemble.nodes}
+        for node, disk in disks.items():
+            node.command = lambda file, slow=disk.launcher, plain=node.command: slow + plain(file)
+        self.ensemble.start()
+        return disks
+
+    def state_of(self, node, asked):
+        members = ask(asked.admin_port, "/v1/ensemble")[1]["members"]
+        return next(each["state"] for each in members if each["server_id"] == self.id_of(node))
 
 
 class Watches(WithEnsemble):
@@ -268,6 +280,87 @@ class Stages(WithEnsemble):
             self.assertGreater(latency["replicate"]["sum_ms"] + latency["log"]["sum_ms"], 0)
 
 
+class EndingSessions(WithEnsemble):
+
+    @staticmethod
+    def end(asked, session, query=""):
+        return ask(asked.admin_port, f"/v1/sessions/{session.session_id:#x}{query}", "DELETE", headers=OPERATOR)[0]
+
+    def test_each_server_ends_a_session(self):
+        follower = self.ensemble.followers()[0]
+        for asked in self.ensemble.nodes:
+            session = self.session(follower)
+            self.assertEqual(self.end(asked, session), 204)
+            session.await_close()
+            self.assertEqual(self.end(asked, session), 404)
+
+    def test_a_session_is_ended_before_a_slow_server_has_applied_its_opening(self):
+        disks = self.restart_with_slow_disks()
+        leader = self.ensemble.leader()
+        home, other = self.ensemble.followers(leader)
+        for case, slow, asked in ("passed on", leader, home), ("leader", leader, leader), ("follower", other, other):
+            with self.subTest(case):
+                disks[slow].delay_syncs(300)
+                session = self.session(home)
+                self.assertEqual(self.end(asked, session), 204)
+                session.await_close()
+            disks[slow].heal()
+
+    def test_a_session_of_a_new_tenant_is_ended_at_a_slow_server(self):
+        for node in self.ensemble.nodes:
+            node.settings.update({f"tenant.red.{key}": free_port() for key in tenants.PORT_KEYS})
+        disks = self.restart_with_slow_disks()
+        leader = self.ensemble.leader()
+        slow = self.ensemble.followers(leader)[0]
+        disks[slow].delay_syncs(300)
+        await_that(lambda: ask(leader.admin_port, "/v1/tenants/red", "POST", {}, OPERATOR)[0] == 201, "the tenant exists")
+        session = self.session(tenants.Ports(leader.settings, "red"))
+        self.assertEqual(self.end(slow, session, "?tenant=red"), 204)
+        session.await_close()
+        self.assertEqual(self.end(slow, session, "?tenant=blue"), 404)
+
+    def test_a_server_without_a_leader_does_not_deny_a_session_that_it_has_missed(self):
+        leader = self.ensemble.leader()
+        late, other = self.ensemble.followers(leader)
+        self.session(late).must("create", path="/data")
+        late.stop()
+        session = self.session(leader)
+        leader.kill()
+        other.kill()
+        late.launch()
+        await_that(lambda: four_letter_word(late, b"ruok"), "it has started")
+        status, answer = ask(late.admin_port, f"/v1/sessions/{session.session_id:#x}", "DELETE", headers=OPERATOR)
+        self.assertEqual(status, 503)
+        self.assertIn("could not catch up", answer["detail"])
+
+    def test_the_request_waits_for_a_handover_that_fails(self):
+        self.ensemble.kill()
+        for node in self.ensemble.nodes:
+            node.settings["electionTimeout"] = 3000     # the handover lasts that long, and the request waits seven seconds
+        self.ensemble.start()
+        leader = self.ensemble.leader()
+        chosen = self.ensemble.followers(leader)[0]
+        await_that(lambda: self.state_of(chosen, leader) == "in_sync", "it is known to follow")
+        session = self.session(leader)
+        pause(chosen)
+        self.addCleanup(resume, chosen)
+        self.assertEqual(ask(leader.admin_port, "/v1/leadership", "POST", {"server_id": self.id_of(chosen)}, OPERATOR)[0], 202)
+        self.assertEqual(self.end(leader, session), 204)
+        session.await_close()
+
+
+class TenantLoads(WithEnsemble):
+
+    def test_a_slow_server_describes_a_new_tenant(self):
+        disks = self.restart_with_slow_disks()
+        leader = self.ensemble.leader()
+        slow = self.ensemble.followers(leader)[0]
+        disks[slow].delay_syncs(300)
+        await_that(lambda: ask(leader.admin_port, "/v1/tenants/red", "POST", {}, OPERATOR)[0] == 201, "the tenant exists")
+        for name, status in ("red", 200), ("blue", 404):
+            self.assertEqual(ask(slow.admin_port, f"/v1/tenant-loads/{name}", headers=OPERATOR)[0], status)
+
+
 class Leaders(WithEnsemble):
 
     def test_leadership_is_handed_over(self):
@@ -286,10 +379,6 @@ class Leaders(WithEnsemble):
             status, answer = ask(asked.admin_port, "/v1/leadership", "POST", {"server_id": self.id_of(silent)}, OPERATOR)[:2]
             self.assertEqual(status, 409)
             self.assertIn('its state is "down"', str(answer))
-
-    def state_of(self, node, asked):
-        members = ask(asked.admin_port, "/v1/ensemble")[1]["members"]
-        return next(each["state"] for each in members if each["server_id"] == self.id_of(node))
 
     def check_hand_over(self, asked):
         leader, follower = self.ensemble.leader(), self.ensemble.followers()[0]
@@ -313,28 +402,6 @@ class Leaders(WithEnsemble):
             return now == self.id_of(follower)
         await_that(is_handed_over, "it leads")
         session.must("create", path="/still-connected")
-
-    def test_each_server_ends_a_session(self):
-        follower = self.ensemble.followers()[0]
-        for asked in self.ensemble.nodes:
-            session = self.session(follower)
-            self.session(asked).must("sync", path="/")
-            target = f"/v1/sessions/{session.session_id:#x}"
-            self.assertEqual(ask(asked.admin_port, target, "DELETE", headers=OPERATOR)[0], 204)
-            session.await_close()
-
-    def test_a_session_is_ended_before_the_disk_of_the_leader_has_it(self):
-        self.ensemble.kill()
-        disks = {node: SlowDisk(self.scratch, self.id_of(node)) for node in self.ensemble.nodes}
-        for node, disk in disks.items():
-            node.command = lambda file, slow=disk.launcher, plain=node.command: slow + plain(file)
-        self.ensemble.start()
-        leader = self.ensemble.leader()
-        follower = self.ensemble.followers(leader)[0]
-        disks[leader].delay_syncs(300)
-        session = self.session(follower)
-        self.assertEqual(ask(follower.admin_port, f"/v1/sessions/{session.session_id:#x}", "DELETE", headers=OPERATOR)[0], 204)
-        session.await_close()
 
     def test_members_are_changed(self):
         leader = self.ensemble.leader()

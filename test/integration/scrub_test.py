@@ -28,9 +28,9 @@ def open_ports(node):
     return node
 
 
-def ask(node, path, port="admin.serverPort", body=None, headers=None):
+def ask(node, path, port="admin.serverPort", body=None, headers=None, method=None):
     """The status and the text of the answer."""
-    request = urllib.request.Request(f"http://{LOOPBACK}:{node.settings[port]}{path}", body, headers or {})
+    request = urllib.request.Request(f"http://{LOOPBACK}:{node.settings[port]}{path}", body, headers or {}, method=method)
     try:
         with urllib.request.urlopen(request, timeout=testbed.WAIT_S) as answer:
             return answer.status, answer.read().decode()
@@ -130,8 +130,9 @@ class Member(testbed.TestCase):
         for path, code in (("/livez", 200), ("/health?serializable=true", 200), ("/health", 503), ("/readyz", 503)):
             self.assertEqual(ask(node, path, "etcd.clientPort")[0], code, path)
         operator = {"Authorization": "Bearer " + token_file(node).read_text().strip()}
-        for path in ("/v1/znodes/", "/v1/sessions", "/v1/why/session/0x1", "/v1/backup"):
-            code, text = ask(node, path, headers=operator)
+        reads = [("GET", path) for path in ("/v1/znodes/", "/v1/sessions", "/v1/why/session/0x1", "/v1/backup")]
+        for method, path in *reads, ("DELETE", "/v1/sessions/0x1"):
+            code, text = ask(node, path, headers=operator, method=method)
             self.assertEqual(code, 503, path)
             self.assertIn(why, text)
         for text in (four_letter_word(node, b"srvr"), four_letter_word(node, b"mntr"),

@@ -2,6 +2,7 @@
 /// start a scrub.
 #include "server/ports/admin/routing/api_json.hpp"
 #include "server/ports/admin/routing/local_clients.hpp"
+#include "server/ports/admin/routing/read_barrier.hpp"
 #include "server/ports/admin/routing/route_context.hpp"
 
 #include <conclave/log_line.hpp>
@@ -19,31 +20,23 @@ using body_json = nlohmann::json;
 
 constexpr std::size_t body_size_max = std::size_t{64} << 10U;
 
-/// Whether it was done, and what there is to know if it was not.
-struct outcome {
-    bool is_done = false;
-    bool is_known = true; ///< the session exists
-    server_id leader;
-    bool has_older_leader = false;
-    bytes obstacle{}; ///< why the leader was not asked
-};
-
-void refuse(const routed_request& asked, const outcome& told, bytes_view why) {
-    if (told.leader == server_id{}) {
-        return asked.exchange->respond(problem(
+/// Returns nothing if there is a leader that takes an operator's requests from this server.
+std::optional<http_response> refusal_without_leader(const replica::ensemble_status& known) {
+    if (known.leader == server_id{}) {
+        return problem(
             409, "this request needs a leader, and there is none now: see /v1/why/no-leader"
-        ));
+        );
     }
-    if (told.has_older_leader) {
-        return asked.exchange->respond(problem(
+    if (known.has_older_leader) {
+        return problem(
             409,
             fmt::format(
                 "the leader, server {}, has an older release: send the request there",
-                told.leader.value
+                known.leader.value
             )
-        ));
+        );
     }
-    asked.exchange->respond(problem(409, bytes{why}));
+    return std::nullopt;
 }
 
 // ---- sessions ----
@@ -58,7 +51,8 @@ void await_end(
     const route_context& context, const routed_request& asked, session_id id, int polls_left = 700
 ) {
     context.core.command(
-        [id, is_due = polls_left % 10 == 1](server_view& view, replica::instant now) {
+        [id,
+         is_due = polls_left % 10 == 0 && polls_left > 0](server_view& view, replica::instant now) {
             if (is_due) {
                 view.end_session(id, now);
             }
@@ -90,33 +84,42 @@ void await_end(
     );
 }
 
-void end_session(const route_context& context, const routed_request& asked) {
-    const std::optional<session_id> id = session_id_of(asked);
-    if (!id) {
-        return;
-    }
-    context.core.command(
-        [id = *id](server_view& view, replica::instant now) {
-            const replica::ensemble_status known = view.server().current_ensemble_status();
-            const bool exists = view.zookeeper().sessions().find(id) != nullptr;
-            return outcome{view.end_session(id, now), exists, known.leader, known.has_older_leader};
+/// `is_current`: a read barrier has been passed, so a session that is unknown here does not exist.
+void begin_end(
+    const route_context& context, const routed_request& asked, session_id id, bool is_current
+) {
+    const auto fail = [&context, asked](http_response refusal) {
+        note_end(context, asked, false);
+        asked.exchange->respond(std::move(refusal));
+    };
+    context.core.ask(
+        [id](const server_view& view, replica::instant) {
+            return std::pair{
+                view.zookeeper().sessions().find(id) != nullptr,
+                refusal_without_leader(view.server().current_ensemble_status())};
         },
-        [asked, &context, id = *id](const outcome& told) {
-            if (told.is_done) {
-                return await_end(context, asked, id);
+        [&context, asked, id, is_current, fail](auto told) {
+            const auto& [is_known, no_leader] = told;
+            if (is_known) {
+                return no_leader ? fail(*no_leader) : await_end(context, asked, id);
             }
-            note_end(context, asked, false);
-            if (!told.is_known) {
-                return asked.exchange->respond(problem(404, "no such session; it may have expired")
-                );
+            if (is_current) {
+                return fail(problem(404, "no such session; it may have expired"));
             }
-            refuse(
-                asked,
-                told,
-                "the session is being closed already, or writes are refused (see /readyz)"
+            await_read_barrier(
+                context,
+                [&context, asked, id, fail](const std::optional<http_response>& refusal) {
+                    refusal ? fail(*refusal) : begin_end(context, asked, id, true);
+                }
             );
         }
     );
+}
+
+void end_session(const route_context& context, const routed_request& asked) {
+    if (const std::optional<session_id> id = session_id_of(asked)) {
+        begin_end(context, asked, *id, false);
+    }
 }
 
 // ---- leadership ----
@@ -158,34 +161,28 @@ void hand_over(const route_context& context, const routed_request& asked) {
     }
     const server_id to{body["server_id"].get<std::uint32_t>()};
     context.core.command(
-        [to](server_view& view, replica::instant now) {
+        [to](server_view& view, replica::instant now) -> std::optional<http_response> {
             const ensemble_view seen = view.ensemble_now(now);
             const bool is_any = to == server_id{0} && view.server().members().find(to) == nullptr;
             const bytes obstacle = is_any ? bytes{} : why_not_successor(seen, to);
-            return outcome{
-                obstacle.empty() && view.hand_over(is_any ? server_id{} : to, now),
-                true,
-                seen.known.leader,
-                seen.known.has_older_leader,
-                obstacle};
+            if (obstacle.empty() && view.hand_over(is_any ? server_id{} : to, now)) {
+                return std::nullopt;
+            }
+            const bytes declined = "no voter can take over now, or another handover is in progress";
+            return refusal_without_leader(seen.known)
+                .value_or(problem(409, obstacle.empty() ? declined : obstacle));
         },
-        [asked, &context, to](const outcome& told) {
+        [asked, &context, to](const std::optional<http_response>& refusal) {
             note(
                 context.audit,
                 asked.asked(),
                 asked.by.who,
                 "handOverLeadership",
                 std::to_string(to.value),
-                told.is_done
+                !refusal
             );
-            if (!told.is_done) {
-                return refuse(
-                    asked,
-                    told,
-                    told.obstacle.empty()
-                        ? "no voter can take over now, or another handover is in progress"
-                        : told.obstacle
-                );
+            if (refusal) {
+                return asked.exchange->respond(*refusal);
             }
             respond_json(asked, {{"status", "handing over"}}, 202);
         }

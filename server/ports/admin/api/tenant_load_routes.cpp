@@ -1,5 +1,6 @@
 /// /v1/tenant-loads: the server's side of `conclave tenant load`.
 #include "server/ports/admin/api/tenant_changes.hpp"
+#include "server/ports/admin/routing/read_barrier.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -30,21 +31,27 @@ nlohmann::ordered_json describe_target(const core::server& at, const bytes& name
         {"own_backups", {id_of(of_ensemble), id_of(tenants::backup_secret_of(name, of_ensemble))}}};
 }
 
-void get_target(const route_context& context, const routed_request& asked) {
+void answer_target(const route_context& context, const routed_request& asked) {
     const bytes name = asked.tail.substr(1);
     context.core.ask_at_once(
-        [name](const server_view& view, replica::instant) -> std::optional<nlohmann::ordered_json> {
-            return view.server().is_serving() ? std::optional{describe_target(view.server(), name)}
-                                              : std::nullopt;
+        [name](const server_view& view, replica::instant) {
+            return describe_target(view.server(), name);
         },
-        [asked, name](const std::optional<nlohmann::ordered_json>& told) {
-            if (told && !told->is_null()) {
-                return respond_json(asked, *told);
+        [asked, name](const nlohmann::ordered_json& told) {
+            if (told.is_null()) {
+                return asked.exchange->respond(refusal_of_change(name, tenants::outcome::not_found)
+                );
             }
-            using enum tenants::outcome;
-            asked.exchange->respond(refusal_of_change(name, told ? not_found : no_leader));
+            respond_json(asked, told);
         }
     );
+}
+
+/// A load plans its steps by this answer, and often follows the creation of its tenant at once.
+void get_target(const route_context& context, const routed_request& asked) {
+    await_read_barrier(context, [&context, asked](const std::optional<http_response>& refusal) {
+        refusal ? asked.exchange->respond(*refusal) : answer_target(context, asked);
+    });
 }
 
 void take_step(const route_context& context, const routed_request& asked) {

@@ -2,6 +2,7 @@
 
 #include "server/ports/admin/metrics/prometheus.hpp"
 #include "server/ports/admin/metrics/tenant_metrics.hpp"
+#include "server/ports/admin/routing/read_barrier.hpp"
 
 #include <fmt/format.h>
 
@@ -56,6 +57,10 @@ tenant_scopes::scope::scope(const route_context& whole, local_clients& clients, 
 }
 
 void tenant_scopes::serve(const route& of_whole, const routed_request& asked) {
+    serve(of_whole, asked, of_whole.method != "GET");
+}
+
+void tenant_scopes::serve(const route& of_whole, const routed_request& asked, bool needs_barrier) {
     whole_.core.ask_at_once(
         [name = asked.by.tenant](const server_view& view, replica::instant)
             -> std::optional<http_response> {
@@ -67,7 +72,15 @@ void tenant_scopes::serve(const route& of_whole, const routed_request& asked) {
             }
             return std::nullopt;
         },
-        [this, &of_whole, asked](std::optional<http_response> refusal) {
+        [this, &of_whole, asked, needs_barrier](std::optional<http_response> refusal) {
+            if (refusal && needs_barrier) {
+                return await_read_barrier(
+                    whole_,
+                    [this, &of_whole, asked](const std::optional<http_response>& failed) {
+                        failed ? asked.exchange->respond(*failed) : serve(of_whole, asked, false);
+                    }
+                );
+            }
             if (refusal) {
                 return asked.exchange->respond(*std::move(refusal));
             }

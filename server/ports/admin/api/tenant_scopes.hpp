@@ -34,6 +34,9 @@ private:
         route_table routes;
     };
 
+    /// `needs_barrier`: a tenant that is unknown here is looked up again after a read barrier.
+    void serve(const route& of_whole, const routed_request& asked, bool needs_barrier);
+
     const route_context& whole_;
     local_clients& clients_;
     std::map<bytes, scope> scopes_; ///< of the tenants that have existed and were asked about

@@ -160,6 +160,11 @@ public:
         return writable_zookeeper().end_session(which, now);
     }
 
+    /// See `replica::begin_barrier`.
+    [[nodiscard]] std::uint64_t begin_barrier(replica::instant now) {
+        return replica_.begin_barrier(now);
+    }
+
     bool hand_over(server_id to, replica::instant now) { return replica_.hand_over(to, now); }
 
     void reset_connections() { writable_zookeeper().reset_connection_statistics(); }
