@@ -98,7 +98,7 @@ void begin_end(
                 view.zookeeper().sessions().find(id) != nullptr,
                 refusal_without_leader(view.server().current_ensemble_status())};
         },
-        [&context, asked, id, is_current, fail](auto told) {
+        [&context, asked, id, is_current, fail](const auto& told) {
             const auto& [is_known, no_leader] = told;
             if (is_known) {
                 return no_leader ? fail(*no_leader) : await_end(context, asked, id);

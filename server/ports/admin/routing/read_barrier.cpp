@@ -33,6 +33,7 @@ void poll_barrier(
     std::optional<std::uint64_t> token,
     int polls_left
 ) {
+    // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): std::function frees it
     context.core.command(
         [token](server_view& view, replica::instant now) {
             return advance_barrier(view, token, now);
