@@ -45,6 +45,7 @@ public:
             const std::lock_guard lock{mutex_};
             if (is_core_alive) {
                 question(view_, now_);
+                settle();
             }
         });
         endpoint_->start();
