@@ -163,8 +163,12 @@ public final class Patch {
                 Map.of("getZooKeeper", "$_ = external.Races.keepFirst($proceed($$));"));
         replaceCalls(method(CURATOR + "framework.recipes.shared.TestSharedCount",
                 "testDisconnectReconnectEventDoesNotFireValueWatcher"), Map.of(
-                "get", "{ external.Races.changeCount = $0; $_ = $proceed($$); }",
+                "start", "{ if (!external.Races.startAndAwaitListeners($0)) { $proceed($$); } }",
+                "get", "{ $_ = $proceed($$); external.Races.CHANGE_COUNT.complete($0); }",
                 "forPath", "{ $_ = $proceed($$); external.Races.awaitThirdChange(); }"));
+        // This listener wakes the test, and then the recipe reports a change of its own, which the test does not expect yet.
+        open(CURATOR + "framework.recipes.shared.TestSharedCount$5").getDeclaredMethod("stateChanged").insertAfter(
+                "if ($2 == " + CURATOR + "framework.state.ConnectionState.RECONNECTED) { external.Races.CHANGE_COUNT.get(); }");
         replaceCalls(method(CURATOR + "framework.recipes.cache.TestTreeCache", "testKilledSession"), Map.of(
                 "getZooKeeper", "$_ = external.Races.expiringHandle = $proceed($$);",
                 "injectSessionExpiration", "external.Races.expireBeforeClose($0);"));

@@ -19,11 +19,11 @@ import org.awaitility.Awaitility;
 /** Orders the threads of Curator's tests that race with each other. Patch inserts the calls, and all assertions stay. */
 public final class Races {
     public static final Semaphore LISTED_ITEMS = new Semaphore(0);
+    public static final CompletableFuture<AtomicInteger> CHANGE_COUNT = new CompletableFuture<>();
     public static String expectedServers;
     public static ExecutorService listeners;
     public static ZooKeeper firstHandle;
     public static ZooKeeper expiringHandle;
-    public static AtomicInteger changeCount;
     public static CountDownLatch elected;
     public static CuratorFramework unstarted;
 
@@ -55,9 +55,21 @@ public final class Races {
         listeners.submit(() -> { }).get();
     }
 
+    /** A recipe that starts before the listeners have heard of the first connection reports a change. Returns true for a client. */
+    public static boolean startAndAwaitListeners(Object started) {
+        if (started instanceof CuratorFramework client) {
+            var notifier = new CompletableFuture<Thread>();
+            client.getConnectionStateListenable().addListener((source, state) -> notifier.complete(Thread.currentThread()));
+            client.start();
+            Awaitility.await().until(() -> notifier.join().getState() == Thread.State.TIMED_WAITING);
+            return true;
+        }
+        return false;
+    }
+
     /** The watcher may send its read after the request with which the test flushes the queue. */
     public static void awaitThirdChange() {
-        Awaitility.await().until(() -> changeCount.get() > 2);
+        Awaitility.await().until(() -> CHANGE_COUNT.join().get() > 2);
     }
 
     /** The test allows 20 ms for a time to live of 10 ms, which is too little for a busy machine. */
