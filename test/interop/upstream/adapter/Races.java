@@ -55,7 +55,7 @@ public final class Races {
         listeners.submit(() -> { }).get();
     }
 
-    /** A recipe that starts before the listeners have heard of the first connection reports a change. Returns true for a client. */
+    /** A recipe reports a change if it starts before the first connection event is delivered. Returns true for a client. */
     public static boolean startAndAwaitListeners(Object started) {
         if (started instanceof CuratorFramework client) {
             var notifier = new CompletableFuture<Thread>();
